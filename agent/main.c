@@ -6,6 +6,7 @@
 #include "agent/base/problems.h"
 #include "agent/check.h"
 #include "agent/chunks/chunks.h"
+#include "agent/data_repair.h"
 #include "agent/descriptors.h"
 #include "agent/force.h"
 #include "agent/http/server.h"
@@ -17,6 +18,7 @@
 #include "agent/node/comparison.h"
 #include "agent/node/disk_watch.h"
 #include "agent/node/node.h"
+#include "agent/node/scrub.h"
 #include "agent/other_nodes.h"
 #include "agent/probe.h"
 #include "agent/replay.h"
@@ -86,10 +88,10 @@ static const char help[] =
 	"SIGTERM stops it cleanly: it hands over leadership and keeps acknowledged writes.\n"
 	"See droverd(8), drover-membership(7), drover.ini(5).\n";
 
-/* A clean shutdown removes the pid file, so one that is left means a crash. */
+/* A clean shutdown removes the pid file, so one that is left means a crash or a repair. */
 static void tell_start(const struct agent_conf *conf, const char *pid_path)
 {
-	if (access(pid_path, F_OK) == 0)
+	if (access(pid_path, F_OK) == 0 && !data_repair_is_pending(conf))
 		log_warn("event",
 			 EVENT_LINE_START
 			 "; its last run did not end in order: it was killed or crashed, "
@@ -254,13 +256,30 @@ static void log_failed_start(const struct agent_conf *conf, const struct err *e)
 					    : "");
 }
 
-static int serve(struct agent_conf *conf)
+/* Starts the node, after replacing its data if that is damaged. */
+static int start_node(struct node **ret_node, const struct agent_conf *conf,
+		      struct settings *settings, char **argv, struct err *e)
+{
+	int rc = data_repair_begin(conf, argv, e);
+
+	if (rc < 0)
+		return rc;
+	rc = node_start(ret_node, conf, settings, e);
+	if (rc < 0 && e->detail.reason == REASON_DAMAGED) {
+		const struct err why = *e;
+		return data_repair_after_failed_start(&why, e);
+	}
+	return rc ? rc : data_repair_watch(*ret_node, e);
+}
+
+static int serve(struct agent_conf *conf, char **argv)
 {
 	char pid_path[CONF_PATH_MAX + 32];
 	struct http_server *http = NULL;
 	struct mysql_server *mysql = NULL;
 	struct chunks *chunks = NULL;
 	struct comparison *comparison = NULL;
+	struct scrub *scrub = NULL;
 	struct scheduler *scheduler = NULL;
 	struct settings *settings;
 	struct node *node;
@@ -299,11 +318,12 @@ static int serve(struct agent_conf *conf)
 	if (locked)
 		disk_watch_begin(conf);
 	if (!locked || write_pid(conf, pid_path, sizeof pid_path, &e) < 0 ||
-	    node_start(&node, conf, settings, &e) < 0 || backup_start(&node->service, &e) < 0 ||
-	    chunks_start(&chunks, &node->service, &e) < 0 ||
+	    start_node(&node, conf, settings, argv, &e) < 0 ||
+	    backup_start(&node->service, &e) < 0 || chunks_start(&chunks, &node->service, &e) < 0 ||
 	    forward_start(&node->service, &e) < 0 || forward_watch(&node->service, &e) < 0 ||
 	    alerts_start(&node->service, &e) < 0 ||
 	    comparison_start(&comparison, &node->service, &e) < 0 ||
+	    scrub_start(&scrub, &node->service, &e) < 0 ||
 	    scheduler_start(&scheduler, &node->service, &e) < 0 ||
 	    start_mysql(&mysql, node, conf, &e) < 0 || start_http(&http, node, conf, &e) < 0) {
 		log_failed_start(conf, &e);
@@ -323,6 +343,7 @@ static int serve(struct agent_conf *conf)
 	http_server_stop(http);
 	mysql_server_stop(mysql);
 	comparison_stop(comparison);
+	scrub_stop(scrub);
 	change_stop(&node->service);
 	forward_stop(&node->service);
 	chunks_stop(chunks);
@@ -538,7 +559,7 @@ static int run_main(int argc, char **argv)
 	else if (a.health)
 		rc = durable_exit_code("droverd", probe_health(&conf));
 	else
-		rc = a.recover ? force_new_cluster(&conf, a.yes) : serve(&conf);
+		rc = a.recover ? force_new_cluster(&conf, a.yes) : serve(&conf, argv);
 	/* NNG's own shutdown can hang after peers have failed under load. */
 	fflush(NULL);
 	_exit(rc);

@@ -1,5 +1,6 @@
 #include "agent/other_nodes.h"
 
+#include "agent/base/conditions.h"
 #include "agent/members/identity.h"
 #include "agent/members/identity_files.h"
 #include "agent/members/member_list.h"
@@ -19,6 +20,7 @@
 #define ANSWER_MS 3000
 #define CONFIRMED_MS 300 /* for the remaining members, once a majority has the same incarnation */
 #define ANY_INCARNATION UINT64_MAX
+#define CHECKED_MS 3000 /* by then a node has looked for its problems */
 #define POLL_US 1000
 #define OTHERS_MAX (2 * CONF_NODES_MAX)
 
@@ -33,6 +35,7 @@ struct other {
 
 struct others {
 	unsigned voters; /* with this node */
+	uint64_t members_index;
 	unsigned n;
 	struct other of[OTHERS_MAX];
 };
@@ -57,6 +60,7 @@ static int list_members(const struct agent_conf *conf, struct others *all, struc
 		return rc;
 	member_list_load(members, conf);
 	rc = member_list_all(members, &rows, &n);
+	all->members_index = member_list_index(members);
 	member_list_free(members);
 	if (rc < 0)
 		return err_set(e, rc, "no memory for the list of members");
@@ -77,6 +81,27 @@ static int list_members(const struct agent_conf *conf, struct others *all, struc
 	}
 	free(rows);
 	return 0;
+}
+
+/* The same from the member list in another node's status. */
+static void list_members_of(const json_t *status, uint32_t own_id, struct others *all)
+{
+	const json_t *members = json_object_get(status, "members");
+
+	all->members_index = json_field_count(status, "members_index");
+	for (size_t i = 0; i < json_array_size(members) && all->n < OTHERS_MAX; i++) {
+		const json_t *member = json_array_get(members, i);
+		struct member_row row = {.id = (uint32_t)json_field_count(member, "id")};
+		if (!member_role_parse(slice_str(json_field_text(member, "role")), &row.role) ||
+		    (row.role != MEMBER_VOTER && row.role != MEMBER_LEARNER))
+			continue;
+		snprintf(row.name, sizeof row.name, "%s", json_field_text(member, "name"));
+		snprintf(row.rpc, sizeof row.rpc, "%s", json_field_text(member, "rpc"));
+		key_from_hex(json_field_text(member, "key"), row.key, NULL);
+		all->voters += row.role == MEMBER_VOTER;
+		if (row.id != own_id)
+			all->of[all->n++].row = row;
+	}
 }
 
 static void on_status(void *ctx, int status, struct slice body)
@@ -149,8 +174,9 @@ static void merge_addresses(struct others *all)
 }
 
 /* own: this node's incarnation id; 0: wait for all members in any case; ANY_INCARNATION: one
- * response is enough. */
-static int ask(const struct agent_conf *conf, uint64_t own, struct others **ret_all, struct err *e)
+ * response is enough. listed_by: a status with the member list to use; NULL: this node's. */
+static int ask(const struct agent_conf *conf, uint64_t own, const json_t *listed_by,
+	       struct others **ret_all, struct err *e)
 {
 	struct others *all = calloc(1, sizeof *all);
 	struct link_identity self;
@@ -158,7 +184,9 @@ static int ask(const struct agent_conf *conf, uint64_t own, struct others **ret_
 
 	if (!all)
 		return err_set(e, ERR_NOMEM, "no memory to query the other members");
-	int rc = list_members(conf, all, e);
+	int rc = listed_by ? 0 : list_members(conf, all, e);
+	if (listed_by)
+		list_members_of(listed_by, conf->id, all);
 	if (rc == 0 && all->n > 0)
 		rc = probe_open_hub(conf, &hub, &self, e);
 	if (rc < 0) {
@@ -235,7 +263,7 @@ int other_nodes_check_start(const struct agent_conf *conf, struct settings *sett
 		return rc;
 	uint64_t own = label.incarnation.id;
 	/* If nobody can be asked, the start itself reports the reason, such as a missing key. */
-	if (ask(conf, own ? own : ANY_INCARNATION, &all, NULL) < 0)
+	if (ask(conf, own ? own : ANY_INCARNATION, NULL, &all, NULL) < 0)
 		return 0;
 	if (own)
 		rc = judge_start(conf, &label.incarnation, all, e);
@@ -285,7 +313,7 @@ int other_nodes_check_recover(const struct agent_conf *conf, struct err *e)
 	struct others *all;
 	size_t n = 0;
 
-	if (ask(conf, 0, &all, e) < 0)
+	if (ask(conf, 0, NULL, &all, e) < 0)
 		return err_wrap(e, "cannot check whether the other nodes are still serving");
 	if (all->n > 0)
 		printf("The other nodes:\n");
@@ -302,4 +330,141 @@ int other_nodes_check_recover(const struct agent_conf *conf, struct err *e)
 		       "clusters. Nothing was changed. If a majority of the voters can run, start "
 		       "this node instead; otherwise stop those nodes and run this command again",
 		       names);
+}
+
+/* --- before a repair --- */
+
+static int check_enough_voters(const struct agent_conf *conf, const struct others *all,
+			       struct err *e)
+{
+	unsigned others = 0;
+
+	for (unsigned i = 0; i < all->n; i++)
+		others += all->of[i].row.role == MEMBER_VOTER;
+	if (others == 0)
+		return err_set(e, ERR_NOT_FOUND, "there is no other voter");
+	if (others <= all->voters / 2 && !agent_conf_is_replica(conf))
+		return err_set(e, ERR_REFUSED, "the other voters alone are not a majority");
+	return 0;
+}
+
+static bool doubts_its_data(const char *problem)
+{
+	static const enum problem_kind kinds[] = {PROBLEM_EMPTIED, PROBLEM_DIVERGED,
+						  PROBLEM_SUSPECT, PROBLEM_LOG_DAMAGED};
+
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		if (conditions_find(problem) == kinds[i])
+			return true;
+	return strcmp(problem, "damaged") == 0;
+}
+
+static int check_intact(const struct other *o, uint64_t incarnation, struct err *e)
+{
+	const json_t *problems = json_object_get(o->status, "problems");
+
+	if (!o->status)
+		return err_set(e, ERR_BUSY, "%s does not respond", o->row.name);
+	if (json_field_count(o->status, "uptime_ms") < CHECKED_MS)
+		return err_set(e, ERR_BUSY, "%s is starting", o->row.name);
+	for (size_t i = 0; i < json_array_size(problems); i++) {
+		const char *kind = json_field_text(json_array_get(problems, i), "kind");
+		if (doubts_its_data(kind))
+			return err_set(e, ERR_BUSY, "%s reports the problem '%s'", o->row.name,
+				       kind);
+	}
+	if (json_field_count(group_of(o, 0), "last_index") == 0 ||
+	    (incarnation && incarnation_of_status(o->status).id != incarnation))
+		return err_set(e, ERR_BUSY, "%s does not have this cluster's data", o->row.name);
+	return 0;
+}
+
+static bool has_leader(const struct others *all, size_t group)
+{
+	for (unsigned i = 0; i < all->n; i++) {
+		const json_t *led = group_of(&all->of[i], group);
+		unsigned followers = 0;
+		if (strcmp(json_field_text(led, "role"), "leader") != 0)
+			continue;
+		for (unsigned k = 0; k < all->n; k++) {
+			const json_t *its = group_of(&all->of[k], group);
+			followers +=
+				all->of[k].row.role == MEMBER_VOTER &&
+				json_field_count(its, "term") == json_field_count(led, "term") &&
+				json_field_count(its, "leader_id") == all->of[i].row.id;
+		}
+		if (followers > all->voters / 2)
+			return true;
+	}
+	return false;
+}
+
+static int judge_repair(const struct agent_conf *conf, const struct others *all,
+			uint64_t incarnation, enum repair_check check, struct err *e)
+{
+	int rc = check_enough_voters(conf, all, e);
+
+	if (rc == 0 && agent_conf_is_replica(conf)) {
+		for (unsigned i = 0; i < all->n; i++)
+			if (check_intact(&all->of[i], incarnation, e) == 0)
+				return 0;
+		return err_wrap(e, "no member can serve as a source");
+	}
+	for (unsigned i = 0; i < all->n && rc == 0; i++)
+		if (all->of[i].row.role == MEMBER_VOTER)
+			rc = check_intact(&all->of[i], incarnation, e);
+	for (uint32_t g = 0; g <= conf->shards && rc == 0 && check == REPAIR_NOW; g++)
+		if (!has_leader(all, g))
+			rc = err_set(e, ERR_BUSY, "group %u has no leader among the other voters",
+				     g);
+	return rc;
+}
+
+/* The voters may have changed while this node was down, so it asks those of the newest list. */
+static int ask_current(const struct agent_conf *conf, struct others **ret_all, struct err *e)
+{
+	const json_t *newest = NULL;
+	struct others *known;
+	int rc = ask(conf, 0, NULL, &known, e);
+
+	if (rc < 0)
+		return rc;
+	uint64_t index = known->members_index;
+	for (unsigned i = 0; i < known->n; i++) {
+		if (json_field_count(known->of[i].status, "members_index") <= index)
+			continue;
+		newest = known->of[i].status;
+		index = json_field_count(newest, "members_index");
+	}
+	if (!newest) {
+		*ret_all = known;
+		return 0;
+	}
+	rc = ask(conf, 0, newest, ret_all, e);
+	others_free(known);
+	return rc;
+}
+
+int other_nodes_check_repair(const struct agent_conf *conf, enum repair_check check, struct err *e)
+{
+	struct identity_label label;
+	struct others *all = NULL;
+	int rc;
+
+	if (check == REPAIR_POSSIBLE) {
+		all = calloc(1, sizeof *all);
+		rc = all ? list_members(conf, all, e)
+			 : err_set(e, ERR_NOMEM, "there is no memory for the list of members");
+		if (rc == 0) {
+			merge_addresses(all);
+			rc = check_enough_voters(conf, all, e);
+		}
+	} else if (identity_files_check(conf, &label, e) < 0 || ask_current(conf, &all, e) < 0) {
+		err_wrap(e, "the other nodes cannot be asked");
+		rc = e->code = ERR_BUSY;
+	} else {
+		rc = judge_repair(conf, all, label.incarnation.id, check, e);
+	}
+	others_free(all);
+	return rc;
 }

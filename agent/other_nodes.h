@@ -1,9 +1,10 @@
 /* Checks that ask the other members for their status before this node touches its data.
  *
- * A member that does not answer in time counts for nothing, so neither check can block a cluster
- * whose other nodes are gone.
+ * Before a start or a recovery, a member that does not answer in time counts for nothing, so
+ * neither check can block a cluster whose other nodes are gone. Before a repair, every voter must
+ * answer.
  *
- * Threads: the main thread, before the node starts.
+ * Threads: the main thread, before the node starts; other_nodes_check_repair: any.
  */
 #ifndef DROVER_AGENT_OTHER_NODES_H
 #define DROVER_AGENT_OTHER_NODES_H
@@ -20,5 +21,18 @@ int other_nodes_check_start(const struct agent_conf *conf, struct settings *sett
 /* Before a recovery: prints a line about each other member. ERR_REFUSED: one still runs with its
  * data, so a recovery could leave two writable clusters. Replicas and emptied nodes may run. */
 int other_nodes_check_recover(const struct agent_conf *conf, struct err *e);
+
+enum repair_check {
+	REPAIR_POSSIBLE,       /* only whether there are enough members; asks nobody */
+	REPAIR_AFTER_HANDOVER, /* all except leaders, since this node may still lead */
+	REPAIR_NOW,
+};
+
+/* Whether the cluster can do without this node's data. Every other voter must answer, none may be
+ * emptied or damaged, and in every group a majority without this node must follow one leader. Then
+ * all committed entries exist elsewhere. For a replica, one such voter or learner is enough.
+ * ERR_NOT_FOUND: there is no other voter. ERR_REFUSED: there are too few. ERR_BUSY: not now. The
+ * text says what is missing, and can follow "because". */
+int other_nodes_check_repair(const struct agent_conf *conf, enum repair_check check, struct err *e);
 
 #endif

@@ -6,5 +6,7 @@
 
 /* Logs the error under `part`, and ends the process at once. */
 _Noreturn void agent_fatal(const char *part, const struct err *e);
+/* From now on agent_fatal first calls `restart` for an error with REASON_DAMAGED (unusable.h). */
+void agent_fatal_on_damage(void (*restart)(const struct err *why));
 
 #endif

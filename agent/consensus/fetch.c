@@ -63,9 +63,10 @@ static void fetch_one(struct fetcher *f, struct fetch *one)
 
 	int rc = wal_read(f->o->wal, one->group, m->prev_index + 1, want, f->o->conf->append_bytes,
 			  entries, &n, &e);
-	/* A damaged log stays damaged: peers that need the entry would wait until another node
-	 * leads. */
-	if (rc == ERR_CORRUPT)
+	/* The peer would wait until another node leads, unless a repair compacts past the entries,
+	 * so that it gets a snapshot. That is possible only for committed ones. */
+	if (rc == ERR_CORRUPT && !(e.detail.reason == REASON_DAMAGED && f->o->conf->auto_repair &&
+				   m->prev_index + want <= m->commit))
 		agent_fatal("log", &e);
 	/* ERR_NOT_FOUND: compacted meanwhile, so the peer gets a snapshot. */
 	if (rc < 0 && rc != ERR_NOT_FOUND && log_allowed(&limit, &left_out))

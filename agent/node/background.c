@@ -3,6 +3,7 @@
 #include "agent/base/fatal.h"
 #include "agent/node/analyze.h"
 #include "agent/node/compact.h"
+#include "agent/node/log_repair.h"
 #include "agent/node/node.h"
 #include "agent/node/registration.h"
 #include "agent/request/per_user/reconcile.h"
@@ -45,6 +46,7 @@ struct background {
 	atomic_bool wanted; /* a checkpoint is requested */
 	uint64_t checkpoint_ms, restart_bytes;
 	struct analyze analyze;
+	struct log_repair log_repair;
 	struct reconcile_sweep user_shards;
 };
 
@@ -111,6 +113,7 @@ uint64_t background_step(struct background *b)
 		checkpoint_all(b);
 		b->checkpoint_us = now_us;
 	}
+	log_repair_step(&b->log_repair, n);
 	if (compact(&n->service))
 		atomic_store(&b->wanted, true);
 	return now_us + (n->recovered ? ALONE_US : ROUND_US);

@@ -1,7 +1,10 @@
 #include "agent/node/compact.h"
 
 #include "agent/base/problems.h"
+#include "agent/node/log_repair.h"
 #include "agent/request/base/service.h"
+#include "agent/wal/damage.h"
+#include "common/clock.h"
 
 #include <inttypes.h>
 
@@ -106,12 +109,28 @@ static void find_excess(struct service *svc, uint64_t *ret_beyond)
 	}
 }
 
+/* Adds the entries that keep a damaged segment in the log. */
+static void add_damaged(struct service *svc, uint64_t *beyond)
+{
+	struct wal_damage damage;
+
+	if (!svc->conf->auto_repair || !wal_damaged(svc->wal, &damage))
+		return;
+	bool may_ship = clock_mono_ms() < damage.found_ms + LOG_REPAIR_SHIP_MS;
+	for (uint32_t g = 0; g < svc->groups_n; g++) {
+		uint64_t last = damage.last_index[g];
+		if (last > beyond[g] && !(may_ship && shipped_index(svc, g) < last))
+			beyond[g] = last;
+	}
+}
+
 bool compact(struct service *svc)
 {
 	uint64_t beyond[WAL_GROUPS_MAX], wanted;
 	bool checkpoint = false;
 
 	find_excess(svc, beyond);
+	add_damaged(svc, beyond);
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
 		uint64_t cut = cut_of(svc, g, beyond[g], &wanted);
 		if (cut > 0 && svc->replica)

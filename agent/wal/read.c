@@ -63,31 +63,28 @@ static void take_from_tail(struct reading *r, const struct group *g, uint64_t fr
 	}
 }
 
+void wal_unpin(struct wal *w, struct segment *s)
+{
+	wal_lock(w);
+	s->pins--;
+	if (s == w->segments[0])
+		w->deletable = true;
+	wal_unlock(w);
+}
+
 static void leave_segment(struct reading *r)
 {
 	if (r->file)
 		r->w->disk->close(r->file);
 	r->file = NULL;
-	if (r->segment) {
-		wal_lock(r->w);
-		r->segment->pins--;
-		if (r->segment == r->w->segments[0])
-			r->w->deletable = true;
-		wal_unlock(r->w);
-	}
+	if (r->segment)
+		wal_unpin(r->w, r->segment);
 	r->segment = NULL;
 }
 
 static int damaged(const struct reading *r, uint64_t offset, const char *what, struct err *e)
 {
-	char path[WAL_PATH_MAX + 32];
-
-	wal_segment_path(r->w, r->segment->sequence, path);
-	return err_set(e, ERR_CORRUPT,
-		       "%s is damaged at byte %" PRIu64
-		       ": %s; check the disk, then restore a good copy of the file, or empty this "
-		       "node's data directory and let it catch up from the others",
-		       path, offset, what);
+	return wal_found_damage(r->w, r->segment, offset, what, e);
 }
 
 /* Reads up to n bytes at the offset; *ret_p points into the buffer. */

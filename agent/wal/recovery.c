@@ -2,6 +2,7 @@
  * is changed before the whole log has been read and verified. */
 #include "agent/wal/wal_state.h"
 
+#include "agent/wal/damage.h"
 #include "agent/wal/scan.h"
 #include "common/mark.h"
 
@@ -43,7 +44,13 @@ struct recovery {
 	bool stated[WAL_GROUPS_MAX];	    /* has its STATE frame in this segment */
 };
 
-/* Writes an error about an offset in the current segment. */
+/* Refuses bytes of the current segment that are not those that were written. */
+static int damaged(const struct recovery *r, uint64_t offset, const char *what, struct err *e)
+{
+	return wal_damage_error(r->w, r->segment->sequence, offset, what, e);
+}
+
+/* Refuses frames of the current segment that are valid, but do not fit the others. */
 static int refuse(const struct recovery *r, uint64_t offset, struct err *e, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 
@@ -83,6 +90,10 @@ static int found_name(void *ctx, const char *name, struct err *e)
 
 	if (strcmp(name, WAL_SPARE_OLD_NAME) == 0)
 		r->old_spare_found = true;
+	if (strcmp(name, WAL_DAMAGED_NAME) == 0) {
+		r->w->damaged_renamed = true;
+		err_set(&r->w->damage, ERR_CORRUPT, "it was found damaged before the last start");
+	}
 	if (parse_name(name, ".spare", &sequence) && sequence > r->spare_sequence)
 		r->spare_sequence = sequence;
 	if (!parse_name(name, ".seg", &sequence))
@@ -313,22 +324,23 @@ static int open_segment(struct recovery *r, bool newest, uint32_t *ret_crc, stru
 	if (rc)
 		return rc;
 	if (got < sizeof page)
-		return refuse(r, got, e, "the file ends within its header page");
+		return damaged(r, got, "the file ends within its header page", e);
 	struct err why;
 	rc = segment_header_decode(page, &r->header, ret_crc, &why);
 	if (rc == ERR_UNSUPPORTED)
 		return err_set(e, rc, "%s cannot be read: %s", path, why.text);
 	if (rc) {
 		MARK(wal_header_damaged);
-		return refuse(r, 0, e, "%s", why.text);
+		return damaged(r, 0, why.text, e);
 	}
 	if (r->header.sequence != r->segment->sequence)
 		return refuse(r, 0, e, "it is segment %016" PRIx64 " under the wrong name",
 			      r->header.sequence);
-	if (r->header.bytes != size)
-		return refuse(r, size, e, "the file has %" PRIu64 " bytes and should have %" PRIu64,
-			      size, r->header.bytes);
-	return 0;
+	if (r->header.bytes == size)
+		return 0;
+	snprintf(why.text, sizeof why.text,
+		 "the file has %" PRIu64 " bytes and should have %" PRIu64, size, r->header.bytes);
+	return damaged(r, size, why.text, e);
 }
 
 /* Checks that this segment follows the previous one, whose end is still in `scan`. */
@@ -349,20 +361,23 @@ static int check_end(struct recovery *r, bool newest, struct err *e)
 
 	if (!newest) {
 		MARK(wal_damage_in_a_sealed_segment);
-		return refuse(r, at, e, "the frame is corrupt, and later segments follow");
+		return damaged(r, at, "the frame is corrupt, and later segments follow", e);
 	}
 	if (at < r->header.synced)
-		return refuse(r, at, e,
-			      "the frame is corrupt, and was synced before the file came into use");
+		return damaged(r, at,
+			       "the frame is corrupt, and was synced before the file came into use",
+			       e);
 	int rc = scan_tail(&r->scan, &r->tail, e);
 	if (rc)
 		return rc;
 	if (r->tail.proof) {
+		char what[160];
 		MARK(wal_damage_proven_by_a_later_frame);
-		return refuse(r, at, e,
-			      "the frame is corrupt; it was once complete, because the frame at "
-			      "byte %u was written after a sync up to byte %u",
-			      r->tail.proof, r->tail.proof_synced);
+		snprintf(what, sizeof what,
+			 "the frame is corrupt; it was once complete, because the frame at "
+			 "byte %u was written after a sync up to byte %u",
+			 r->tail.proof, r->tail.proof_synced);
+		return damaged(r, at, what, e);
 	}
 	return 0;
 }
@@ -429,6 +444,7 @@ static int recover_segment(struct recovery *r, size_t i, struct err *e)
 	memcpy(r->segment->id, r->header.id, sizeof r->segment->id);
 	scan_begin(&r->scan, w->disk, r->file, &r->header, crc);
 	rc = walk_segment(r, newest, e);
+	r->segment->synced_end = r->scan.offset;
 	if (rc == 0 && !newest) {
 		w->disk->close(r->file);
 		r->file = NULL;

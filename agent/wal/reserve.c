@@ -1,4 +1,5 @@
 #include "agent/wal/wal_state.h"
+#include "agent/wal/damage.h"
 #include "common/mark.h"
 
 #include <errno.h>
@@ -218,6 +219,21 @@ static int delete_segment(struct wal *w, uint64_t sequence, struct err *e)
 	return rc && rc != ERR_NOT_FOUND ? rc : w->disk->sync_dir(w->disk->ctx, w->dir, e);
 }
 
+static int rename_damaged(struct wal *w, const struct segment *s, struct err *e)
+{
+	char path[WAL_PATH_MAX + 32], aside[WAL_PATH_MAX + 32];
+
+	wal_segment_path(w, s->sequence, path);
+	wal_path(w, WAL_DAMAGED_NAME, aside);
+	int rc = w->disk->rename(w->disk->ctx, path, aside, e);
+	if (rc == 0)
+		rc = w->disk->sync_dir(w->disk->ctx, w->dir, e);
+	wal_lock(w);
+	w->damaged_renamed |= rc == 0;
+	wal_unlock(w);
+	return rc == ERR_NOT_FOUND ? delete_segment(w, s->sequence, e) : rc;
+}
+
 /* Durably removes an unneeded segment's name; the file may be kept for the next spare. */
 static int let_go(struct wal *w, const struct segment *s, struct err *e)
 {
@@ -267,7 +283,7 @@ static int delete_unneeded(struct wal *w, struct err *e)
 			group_points_drop(w->groups[i], s);
 		wal_unlock(w);
 		w->deleting = s->sequence;
-		rc = let_go(w, s, e);
+		rc = s->damaged ? rename_damaged(w, s, e) : let_go(w, s, e);
 		free(s);
 	}
 	return rc;

@@ -2,6 +2,7 @@
 
 #include "common/crc32c.h"
 
+#include <errno.h>
 #include <string.h>
 
 void scan_begin(struct scan *s, const struct disk *disk, struct disk_file *file,
@@ -23,6 +24,32 @@ void scan_begin(struct scan *s, const struct disk *disk, struct disk_file *file,
 	};
 }
 
+int scan_read(struct scan *s, uint8_t *to, size_t n, uint64_t offset, size_t *ret_n, struct err *e)
+{
+	size_t before = offset % DISK_PAST_CACHE_BYTES, got;
+	struct err why;
+
+	s->read_bytes += n;
+	if (!s->aligned)
+		return s->disk->pread(s->file, to, n, offset, ret_n, e);
+	size_t whole = before + n + -(before + n) % DISK_PAST_CACHE_BYTES;
+	if (s->disk->pread(s->file, s->aligned, whole, offset - before, &got, &why) == 0) {
+		got = got > before ? got - before : 0;
+		*ret_n = got < n ? got : n;
+		memcpy(to, s->aligned + before, *ret_n);
+		return 0;
+	}
+	if (why.sys_errno != EINVAL) {
+		if (e)
+			*e = why;
+		return why.code;
+	}
+	/* The file system wants larger pages. */
+	s->disk->past_cache(s->file, false);
+	s->aligned = NULL;
+	return s->disk->pread(s->file, to, n, offset, ret_n, e);
+}
+
 /* Makes n <= buf_cap bytes at `offset` available; *ret_n < n only at the end of the segment. */
 static int have(struct scan *s, uint64_t offset, size_t n, const uint8_t **ret_p, size_t *ret_n,
 		struct err *e)
@@ -40,8 +67,7 @@ static int have(struct scan *s, uint64_t offset, size_t n, const uint8_t **ret_p
 		size_t got = 0;
 		s->buf_n = 0;
 		if (want > kept) {
-			int rc = s->disk->pread(s->file, s->buf + kept, want - kept, offset + kept,
-						&got, e);
+			int rc = scan_read(s, s->buf + kept, want - kept, offset + kept, &got, e);
 			if (rc)
 				return rc;
 		}

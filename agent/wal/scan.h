@@ -1,5 +1,5 @@
-/* Reads a segment's frames from its file, for recovery. It uses one buffer again and again, so
- * memory use does not depend on the log's size. */
+/* Reads a segment's frames from its file, to recover or verify it. It uses one buffer again and
+ * again, so memory use does not depend on the log's size. */
 #ifndef DROVER_AGENT_WAL_SCAN_H
 #define DROVER_AGENT_WAL_SCAN_H
 
@@ -20,6 +20,10 @@ struct scan {
 	size_t buf_cap; /* at least SCAN_BUFFER_BYTES_MIN */
 	uint64_t buf_at;
 	size_t buf_n;
+	/* If the file is read past the cache: the caller's aligned memory, of buf_cap bytes and two
+	 * pages. Otherwise NULL. */
+	uint8_t *aligned;
+	uint64_t read_bytes;
 };
 
 enum scan_result {
@@ -31,6 +35,9 @@ enum scan_result {
 /* Starts after the header page, whose checksum is `crc`. */
 void scan_begin(struct scan *s, const struct disk *disk, struct disk_file *file,
 		const struct segment_header *h, uint32_t crc);
+
+/* As the disk's pread, for at most buf_cap bytes. */
+int scan_read(struct scan *s, uint8_t *to, size_t n, uint64_t offset, size_t *ret_n, struct err *e);
 
 /* Reads the frame at s->offset, and advances only if it returns SCAN_FRAME. *ret_payload is valid
  * until the next call, and empty (p NULL) for an entry. ERR_IO. */

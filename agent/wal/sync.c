@@ -109,6 +109,7 @@ static int sync_file(struct wal *w, struct err *e)
 	w->vouched = w->out.synced;
 	w->out.synced = w->out.offset;
 	wal_lock(w);
+	w->segment->synced_end = w->out.offset;
 	w->synced_ms[w->syncs % WAL_SYNC_SAMPLES] = (began + us) / 1000;
 	w->sync_us[w->syncs++ % WAL_SYNC_SAMPLES] = us > UINT32_MAX ? UINT32_MAX : (uint32_t)us;
 	w->written_bytes = w->out.written_bytes;
@@ -369,6 +370,14 @@ static int reserve_points(struct wal *w, struct err *e)
 	return rc;
 }
 
+static bool must_seal(struct wal *w)
+{
+	wal_lock(w);
+	bool must = w->segment->must_seal && w->spare;
+	wal_unlock(w);
+	return must;
+}
+
 /* Writes as many items as fit into the current segment and the next. *ret_full: nothing was
  * written, because nothing fits and there is no space for another segment; any other error is
  * final. */
@@ -379,7 +388,7 @@ static int sync_round(struct wal *w, struct wal_synced *rows, size_t *ret_n, boo
 	size_t fit = count_fitting(w, room_in(w));
 	int rc = 0;
 
-	if (w->taking_at + fit < w->taking.n) {
+	if (w->taking_at + fit < w->taking.n || must_seal(w)) {
 		rc = wal_take_spare(w, e);
 		spare = rc == 0;
 		/* If the disk is full, what fits is still written. */
@@ -443,6 +452,8 @@ int wal_sync(struct wal *w, struct wal_synced *ret_rows, size_t *ret_n, struct e
 		while (rc == 0 && w->taking_at < w->taking.n)
 			rc = sync_round(w, ret_rows, &n, &full, &why);
 	}
+	if (rc == 0 && must_seal(w))
+		rc = sync_round(w, ret_rows, &n, &full, &why);
 	/* Report what has become durable; the next call reports the full disk. */
 	if (rc == 0 || (full && n > 0)) {
 		*ret_n = n;

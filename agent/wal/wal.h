@@ -13,8 +13,8 @@
  *
  * Recovery's rules: an invalid frame is a torn write, and is cut off, if it is at the very end,
  * with nothing valid after it, above the last recorded sync watermark. Any other invalid frame is
- * corruption: wal_open fails with ERR_CORRUPT, and names file, offset and what to do. Recovery
- * never guesses.
+ * corruption: wal_open fails with ERR_CORRUPT, and names file and offset. The reason is
+ * REASON_DAMAGED, unless files are missing or belong to another log. Recovery never guesses.
  *
  * Errors: an error from write or fdatasync is final. wal_sync returns it, every later call fails
  * with ERR_IO, and the caller must end the process without acknowledging anything more, because the
@@ -160,8 +160,9 @@ bool wal_disk_tight(struct wal *w);
 
 /* Returns up to `n` entries from index `from` on, at most max_bytes in total (but at least one), as
  * references that the caller drops. Returns fewer, or 0, at the end of the log. ERR_NOT_FOUND:
- * `from` is below first_index; ERR_CORRUPT: the disk returned other data than was written.
- * wal_read_tail never reads the disk: it returns 0 entries if `from` is not in memory. */
+ * `from` is below first_index; ERR_CORRUPT: the disk returned other data than was written
+ * (damage.h). wal_read_tail never reads the disk: it returns 0 entries if `from` is not in memory.
+ */
 int wal_read(struct wal *w, uint32_t group, uint64_t from, size_t n, uint64_t max_bytes,
 	     struct wal_entry *ret_entries, size_t *ret_n, struct err *e);
 size_t wal_read_tail(struct wal *w, uint32_t group, uint64_t from, size_t n, uint64_t max_bytes,

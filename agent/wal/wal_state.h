@@ -24,7 +24,9 @@ struct segment {
 	uint64_t sequence;
 	uint64_t bytes;
 	uint8_t id[SEGMENT_ID_BYTES];
-	unsigned pins; /* readers that are using it */
+	unsigned pins;		 /* readers that are using it */
+	uint32_t synced_end;	 /* all frames below this offset are synced */
+	bool damaged, must_seal; /* see damage.h */
 	/* For each group slot the last entry in this segment that is not void; 0: none. */
 	uint64_t last_live[WAL_GROUPS_MAX];
 };
@@ -92,6 +94,10 @@ struct wal {
 	bool rolling;	/* the spare is being renamed to a segment */
 	bool recycled;	/* spare.tmp is an old segment that is no longer needed */
 	bool full;	/* the last attempt to reserve found no space */
+
+	struct err damage; /* see damage.h */
+	uint64_t damage_ms;
+	bool damaged_renamed;
 
 	uint64_t syncs;
 	uint64_t written_bytes;
@@ -171,6 +177,16 @@ int wal_roll(struct wal *w, const struct segment *prev, struct err *e);
 /* Records in the segment that the last batch is synced, see segment.c. `sync`: waits for the disk.
  * Returns 0 if there was nothing to do. */
 int wal_vouch(struct wal *w, bool sync, struct err *e);
+
+/* read.c: ends a reader's use of a segment. */
+void wal_unpin(struct wal *w, struct segment *s);
+
+/* damage.c: returns ERR_CORRUPT with REASON_DAMAGED. wal_found_damage also marks the segment, which
+ * the caller has pinned. */
+int wal_damage_error(const struct wal *w, uint64_t sequence, uint64_t offset, const char *what,
+		     struct err *e);
+int wal_found_damage(struct wal *w, struct segment *s, uint64_t offset, const char *what,
+		     struct err *e);
 
 /* recovery.c: reads the directory's files into a new log and prepares it for appending. */
 int wal_recover(struct wal *w, struct err *e);

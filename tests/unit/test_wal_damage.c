@@ -54,7 +54,10 @@ static void bench_renew(struct bench *b)
 static bool refusal_right(const struct err *e, const char *path, const char *place)
 {
 	return e->code == ERR_CORRUPT && strstr(e->text, path) && strstr(e->text, place) &&
-	       strstr(e->text, "nothing was changed") && strstr(e->text, "restore a good copy") &&
+	       (e->detail.reason == REASON_DAMAGED
+			? strcmp(e->detail.object, path) == 0
+			: strstr(e->text, "nothing was changed") &&
+				  strstr(e->text, "restore a good copy")) &&
 	       strlen(e->text) < ERR_TEXT_MAX - 1;
 }
 
