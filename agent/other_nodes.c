@@ -1,6 +1,5 @@
 #include "agent/other_nodes.h"
 
-#include "agent/base/conditions.h"
 #include "agent/members/identity.h"
 #include "agent/members/identity_files.h"
 #include "agent/members/member_list.h"
@@ -20,7 +19,6 @@
 #define ANSWER_MS 3000
 #define CONFIRMED_MS 300 /* for the remaining members, once a majority has the same incarnation */
 #define ANY_INCARNATION UINT64_MAX
-#define CHECKED_MS 3000 /* by then a node has looked for its problems */
 #define POLL_US 1000
 #define OTHERS_MAX (2 * CONF_NODES_MAX)
 
@@ -334,92 +332,6 @@ int other_nodes_check_recover(const struct agent_conf *conf, struct err *e)
 
 /* --- before a repair --- */
 
-static int check_enough_voters(const struct agent_conf *conf, const struct others *all,
-			       struct err *e)
-{
-	unsigned others = 0;
-
-	for (unsigned i = 0; i < all->n; i++)
-		others += all->of[i].row.role == MEMBER_VOTER;
-	if (others == 0)
-		return err_set(e, ERR_NOT_FOUND, "there is no other voter");
-	if (others <= all->voters / 2 && !agent_conf_is_replica(conf))
-		return err_set(e, ERR_REFUSED, "the other voters alone are not a majority");
-	return 0;
-}
-
-static bool doubts_its_data(const char *problem)
-{
-	static const enum problem_kind kinds[] = {PROBLEM_EMPTIED, PROBLEM_DIVERGED,
-						  PROBLEM_SUSPECT, PROBLEM_LOG_DAMAGED};
-
-	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-		if (conditions_find(problem) == kinds[i])
-			return true;
-	return strcmp(problem, "damaged") == 0;
-}
-
-static int check_intact(const struct other *o, uint64_t incarnation, struct err *e)
-{
-	const json_t *problems = json_object_get(o->status, "problems");
-
-	if (!o->status)
-		return err_set(e, ERR_BUSY, "%s does not respond", o->row.name);
-	if (json_field_count(o->status, "uptime_ms") < CHECKED_MS)
-		return err_set(e, ERR_BUSY, "%s is starting", o->row.name);
-	for (size_t i = 0; i < json_array_size(problems); i++) {
-		const char *kind = json_field_text(json_array_get(problems, i), "kind");
-		if (doubts_its_data(kind))
-			return err_set(e, ERR_BUSY, "%s reports the problem '%s'", o->row.name,
-				       kind);
-	}
-	if (json_field_count(group_of(o, 0), "last_index") == 0 ||
-	    (incarnation && incarnation_of_status(o->status).id != incarnation))
-		return err_set(e, ERR_BUSY, "%s does not have this cluster's data", o->row.name);
-	return 0;
-}
-
-static bool has_leader(const struct others *all, size_t group)
-{
-	for (unsigned i = 0; i < all->n; i++) {
-		const json_t *led = group_of(&all->of[i], group);
-		unsigned followers = 0;
-		if (strcmp(json_field_text(led, "role"), "leader") != 0)
-			continue;
-		for (unsigned k = 0; k < all->n; k++) {
-			const json_t *its = group_of(&all->of[k], group);
-			followers +=
-				all->of[k].row.role == MEMBER_VOTER &&
-				json_field_count(its, "term") == json_field_count(led, "term") &&
-				json_field_count(its, "leader_id") == all->of[i].row.id;
-		}
-		if (followers > all->voters / 2)
-			return true;
-	}
-	return false;
-}
-
-static int judge_repair(const struct agent_conf *conf, const struct others *all,
-			uint64_t incarnation, enum repair_check check, struct err *e)
-{
-	int rc = check_enough_voters(conf, all, e);
-
-	if (rc == 0 && agent_conf_is_replica(conf)) {
-		for (unsigned i = 0; i < all->n; i++)
-			if (check_intact(&all->of[i], incarnation, e) == 0)
-				return 0;
-		return err_wrap(e, "no member can serve as a source");
-	}
-	for (unsigned i = 0; i < all->n && rc == 0; i++)
-		if (all->of[i].row.role == MEMBER_VOTER)
-			rc = check_intact(&all->of[i], incarnation, e);
-	for (uint32_t g = 0; g <= conf->shards && rc == 0 && check == REPAIR_NOW; g++)
-		if (!has_leader(all, g))
-			rc = err_set(e, ERR_BUSY, "group %u has no leader among the other voters",
-				     g);
-	return rc;
-}
-
 /* The voters may have changed while this node was down, so it asks those of the newest list. */
 static int ask_current(const struct agent_conf *conf, struct others **ret_all, struct err *e)
 {
@@ -447,24 +359,36 @@ static int ask_current(const struct agent_conf *conf, struct others **ret_all, s
 
 int other_nodes_check_repair(const struct agent_conf *conf, enum repair_check check, struct err *e)
 {
-	struct identity_label label;
+	struct identity_label label = {0};
 	struct others *all = NULL;
 	int rc;
 
 	if (check == REPAIR_POSSIBLE) {
 		all = calloc(1, sizeof *all);
 		rc = all ? list_members(conf, all, e)
-			 : err_set(e, ERR_NOMEM, "there is no memory for the list of members");
-		if (rc == 0) {
-			merge_addresses(all);
-			rc = check_enough_voters(conf, all, e);
-		}
-	} else if (identity_files_check(conf, &label, e) < 0 || ask_current(conf, &all, e) < 0) {
-		err_wrap(e, "the other nodes cannot be asked");
-		rc = e->code = ERR_BUSY;
+			 : err_set(e, ERR_NOMEM, "no memory for the list of members");
 	} else {
-		rc = judge_repair(conf, all, label.incarnation.id, check, e);
+		rc = identity_files_check(conf, &label, e);
+		if (rc == 0)
+			rc = ask_current(conf, &all, e);
 	}
+	if (rc < 0) {
+		others_free(all);
+		e->code = ERR_BUSY;
+		return err_wrap(e, "the other nodes cannot be asked");
+	}
+	merge_addresses(all);
+	struct repair_scene scene = {.is_replica = agent_conf_is_replica(conf),
+				     .incarnation = label.incarnation.id,
+				     .groups_n = conf->shards + 1,
+				     .voters_n = all->voters,
+				     .others_n = all->n};
+	for (unsigned i = 0; i < all->n; i++) {
+		const struct other *o = &all->of[i];
+		scene.others[i] = (struct repair_other){o->row.id, o->row.name,
+							o->row.role == MEMBER_VOTER, o->status};
+	}
+	rc = repair_rules_judge(&scene, check, e);
 	others_free(all);
 	return rc;
 }

@@ -10,6 +10,7 @@
 #define DROVER_AGENT_OTHER_NODES_H
 
 #include "agent/members/settings.h"
+#include "agent/repair_rules.h"
 
 /* Before a start: checks the data directory's labels (members/identity_files.h), and then that the
  * other members run the same incarnation. Offers their copies to `settings`. Only reads.
@@ -22,17 +23,8 @@ int other_nodes_check_start(const struct agent_conf *conf, struct settings *sett
  * data, so a recovery could leave two writable clusters. Replicas and emptied nodes may run. */
 int other_nodes_check_recover(const struct agent_conf *conf, struct err *e);
 
-enum repair_check {
-	REPAIR_POSSIBLE,       /* only whether there are enough members; asks nobody */
-	REPAIR_AFTER_HANDOVER, /* all except leaders, since this node may still lead */
-	REPAIR_NOW,
-};
-
-/* Whether the cluster can do without this node's data. Every other voter must answer, none may be
- * emptied or damaged, and in every group a majority without this node must follow one leader. Then
- * all committed entries exist elsewhere. For a replica, one such voter or learner is enough.
- * ERR_NOT_FOUND: there is no other voter. ERR_REFUSED: there are too few. ERR_BUSY: not now. The
- * text says what is missing, and can follow "because". */
+/* Before a repair: asks the members that `check` needs, and returns what repair_rules_judge does.
+ */
 int other_nodes_check_repair(const struct agent_conf *conf, enum repair_check check, struct err *e);
 
 #endif

@@ -1,6 +1,5 @@
 #include "agent/net/fault_damage.h"
 
-#include "common/config/conf.h"
 #include "common/log.h"
 #include "common/prng.h"
 
@@ -212,13 +211,17 @@ static int run_child(struct work *w, const glob_t *paths, const struct fault *f,
 	return 0;
 }
 
-int fault_damage(const char *data, const struct fault *f, const char *by, struct err *e)
+int fault_damage(const struct agent_conf *conf, const struct fault *f, const char *by,
+		 struct err *e)
 {
+	struct fault own = *f;
 	glob_t paths = {0};
 
-	find_files(data, f->in_log ? "log/*.seg" : "group-*/ns-*[0-9].db", 0, &paths);
+	/* Nodes have the same files, and one command should damage different pages of them. */
+	own.seed ^= (uint64_t)conf->id << 32;
+	find_files(conf->data, f->in_log ? "log/*.seg" : "group-*/ns-*[0-9].db", 0, &paths);
 	if (!f->in_log)
-		find_files(data, "group-*/ns-*[0-9].db-wal", GLOB_APPEND, &paths);
+		find_files(conf->data, "group-*/ns-*[0-9].db-wal", GLOB_APPEND, &paths);
 	size_t bytes = sizeof(struct work) + paths.gl_pathc * sizeof(struct pages);
 	struct work *w =
 		mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -226,7 +229,7 @@ int fault_damage(const char *data, const struct fault *f, const char *by, struct
 		globfree(&paths);
 		return err_set(e, ERR_NOMEM, "no memory to damage files");
 	}
-	int rc = run_child(w, &paths, f, e);
+	int rc = run_child(w, &paths, &own, e);
 	for (uint32_t i = 0; i < w->hits_n; i++)
 		log_warn("fault", "'%s' injected %s into %s at offset %llu", by,
 			 fault_forms[f->kind].name, paths.gl_pathv[w->hits[i].file],

@@ -129,7 +129,7 @@ static void *damage_files(void *ctx)
 
 	for (uint32_t i = 0; i < c->request.faults_n && rc == 0; i++)
 		if (fault_forms[c->request.faults[i].kind].is_once)
-			rc = fault_damage(c->svc->conf->data, &c->request.faults[i],
+			rc = fault_damage(c->svc->conf, &c->request.faults[i],
 					  rpc_call_peer(c->call)->name, &e);
 	reply_faults(c, rc, &e);
 	return NULL;

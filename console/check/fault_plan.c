@@ -15,6 +15,7 @@
 #define OUTAGE_MS 13000u /* longer than the default of request_ms */
 /* The replica's faults have their own random numbers. */
 #define REPLICA_SALT UINT64_C(0x7265706c696361)
+#define DISK_SALT UINT64_C(0x6469736b)
 /* The highest id in a fault, which is that of the replica. */
 #define ID_MAX (PLAN_NODES_MAX + 1)
 
@@ -164,6 +165,11 @@ static void draw_fault(struct drawing *d, struct plan_fault *f)
 	f->group = f->leader ? prng_between(&d->prng, 0, d->plan->groups) : 0;
 }
 
+static bool disables(enum fault_kind kind)
+{
+	return kind == FAULT_FLAP || kind == FAULT_DISK_FULL || kind == FAULT_DISK_HANG;
+}
+
 uint32_t fault_plan_weight(const struct fault_plan *plan, const struct plan_fault *f)
 {
 	uint32_t voters = (2u << plan->nodes) - 2;
@@ -179,8 +185,7 @@ uint32_t fault_plan_weight(const struct fault_plan *plan, const struct plan_faul
 	case PLAN_PARTITION:
 		break;
 	case PLAN_INJECT:
-		return f->inject.kind == FAULT_FLAP || f->inject.kind == FAULT_DISK_FULL ? nodes
-											 : 0;
+		return disables(f->inject.kind) ? nodes : 0;
 	case PLAN_KINDS:
 		return 0;
 	}
@@ -352,6 +357,34 @@ void fault_plan_for_proxy(struct fault_plan *plan)
 	}
 }
 
+void fault_plan_with_disk_faults(struct fault_plan *plan, bool damages)
+{
+	/* Not a lost write, whose rows may be served until the next comparison. */
+	static const enum fault_kind kinds[] = {FAULT_FLIP_BYTE, FAULT_ZERO_PAGE,
+						FAULT_MISPLACE_PAGE};
+	struct drawing d = {.prng = {plan->seed ^ DISK_SALT}, .plan = plan};
+	uint32_t damaged = draw_nodes(&d, minority(plan));
+
+	for (uint32_t i = 0; i < plan->n; i++) {
+		struct plan_fault *f = &plan->faults[i];
+		bool changes = prng_chance(&d.prng, 40);
+		struct fault damage = {
+			.kind = kinds[prng_below(&d.prng, sizeof kinds / sizeof *kinds)]};
+		damage.amount = prng_between(&d.prng, 1, 4);
+		damage.seed = prng_next(&d.prng);
+		if (changes && f->kind == PLAN_PAUSE) {
+			f->kind = PLAN_INJECT;
+			f->inject = (struct fault){.kind = FAULT_DISK_HANG};
+		} else if (changes && damages && damaged && f->kind == PLAN_INJECT &&
+			   !disables(f->inject.kind)) {
+			f->inject = damage;
+			f->nodes = f->nodes & damaged ? f->nodes & damaged : damaged;
+			f->leader = false;
+			f->group = 0;
+		}
+	}
+}
+
 void fault_plan_with_replica(struct fault_plan *plan)
 {
 	struct prng prng = {plan->seed ^ REPLICA_SALT};
@@ -417,7 +450,7 @@ void plan_fault_text(const struct plan_fault *f, char *ret_text, size_t size)
 	put_target(&t, f);
 	if (f->kind == PLAN_RESTART)
 		text_put(&t, ", one after the other");
-	else
+	else if (!fault_forms[f->inject.kind].is_once)
 		text_put(&t, " for %.1f s", (double)f->for_ms / 1000);
 	if (f->by_sync)
 		text_put(&t, ", by a failing sync");

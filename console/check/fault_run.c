@@ -56,12 +56,15 @@ static int make_show(struct check *c, struct err *e)
 	return fault_show_new(&c->faults->show, c->list->progress, path, head, e);
 }
 
+#define ALLOW_DAMAGE "[node]\ndamage_faults = yes\n"
+#define PLANS_DAMAGE_FILES false
+
 const char *fault_run_settings(uint64_t seed)
 {
 	static const char *const kept[] = {
-		"[wal]\nsegment_mb = 1\nkeep_mb = 4\nkeep_entries = 20\n",
-		"[wal]\nsegment_mb = 1\nkeep_mb = 4\nkeep_entries = 1000\n",
-		"[wal]\nsegment_mb = 1\nkeep_mb = 8\nkeep_entries = 3000\n",
+		ALLOW_DAMAGE "[wal]\nsegment_mb = 1\nkeep_mb = 4\nkeep_entries = 20\n",
+		ALLOW_DAMAGE "[wal]\nsegment_mb = 1\nkeep_mb = 4\nkeep_entries = 1000\n",
+		ALLOW_DAMAGE "[wal]\nsegment_mb = 1\nkeep_mb = 8\nkeep_entries = 3000\n",
 	};
 	struct prng prng = {seed ^ KEEP_SALT};
 
@@ -72,11 +75,14 @@ static int make_plan(const struct check *c, struct fault_plan **ret_plan, struct
 {
 	int rc = fault_plan_new(ret_plan, c->seed, c->duration_ms, c->nodes, c->shards, e);
 
-	if (rc == 0 && c->proxy)
+	if (rc < 0)
+		return rc;
+	if (c->proxy)
 		fault_plan_for_proxy(*ret_plan);
-	else if (rc == 0)
+	fault_plan_with_disk_faults(*ret_plan, PLANS_DAMAGE_FILES);
+	if (!c->proxy)
 		fault_plan_with_replica(*ret_plan);
-	return rc;
+	return 0;
 }
 
 int fault_run_begin(struct check *c, struct err *e)

@@ -60,14 +60,16 @@ holds 'all are well' wait_health healthy
 holds 'it has every row' until_true 60 sql_gives 2000 'SELECT count(*) FROM t WHERE x <= 2000' 1 --read stale
 verify_ok 'all nodes hold the same'
 
-# A flipped byte in the log of one node.
+# A flipped byte in the log of one node, which is not to repair it.
 run_is 0 'node 3 is stopped' d stop 3
+run_is 0 'auto_repair is turned off meanwhile' d config set auto_repair=no
 seg=$(find "$C/node3/data/log" -name '*.seg' | sort | head -n 1)
 printf 'X' | dd of="$seg" bs=1 seek=5000 conv=notrunc status=none
 run_agent "$C/node3/agent.ini"
 [ "$code" = 1 ] || give_up 'a damaged log is refused'
 pass 'a damaged log is refused'
 like "$err" 'damaged at byte' 'with the place'
+like "$err" 'auto_repair is off.*by hand' 'and the remedy'
 rm -rf "$C/node3/data"
 run_is 0 'with the data directory removed the node comes back' d start 3
 holds 'all are well' wait_health healthy

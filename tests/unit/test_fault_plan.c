@@ -95,6 +95,39 @@ static void a_replica_is_taken_now_and_then_and_changes_nothing_else(void **stat
 	assert_true(with > SEEDS && without > SEEDS);
 }
 
+static void disks_hang_and_only_a_minority_is_ever_damaged(void **state)
+{
+	unsigned seen[FAULT_KINDS] = {0}, two_at_once = 0;
+
+	(void)state;
+	for (uint64_t seed = 0; seed < SEEDS; seed++) {
+		struct fault_plan *a = plan_of(seed, 60000, 5), *b = plan_of(seed, 60000, 5);
+		struct fault_plan *harmless = plan_of(seed, 60000, 5);
+		uint32_t damaged = 0;
+		fault_plan_with_disk_faults(b, true);
+		fault_plan_with_disk_faults(harmless, false);
+		for (uint32_t i = 0; i < a->n; i++) {
+			const struct plan_fault *f = &b->faults[i];
+			assert_int_equal(fault_plan_weight(a, &a->faults[i]),
+					 fault_plan_weight(b, f));
+			assert_false(fault_forms[harmless->faults[i].inject.kind].damages);
+			seen[f->inject.kind]++;
+			if (!fault_forms[f->inject.kind].damages)
+				continue;
+			assert_int_equal(fault_check(&f->inject, NULL), 0);
+			assert_false(f->leader);
+			damaged |= f->nodes;
+			two_at_once += __builtin_popcount(f->nodes) == 2;
+		}
+		assert_true(__builtin_popcount(damaged) <= 2);
+		fault_plan_free(a);
+		fault_plan_free(b);
+		fault_plan_free(harmless);
+	}
+	assert_true(seen[FAULT_DISK_HANG] && seen[FAULT_FLIP_BYTE] && seen[FAULT_ZERO_PAGE] &&
+		    seen[FAULT_MISPLACE_PAGE] && two_at_once);
+}
+
 static void other_seeds_give_other_plans(void **state)
 {
 	(void)state;
@@ -275,6 +308,7 @@ int main(void)
 		cmocka_unit_test(the_same_seed_gives_the_same_plan),
 		cmocka_unit_test(a_seed_means_the_same_for_ever),
 		cmocka_unit_test(a_replica_is_taken_now_and_then_and_changes_nothing_else),
+		cmocka_unit_test(disks_hang_and_only_a_minority_is_ever_damaged),
 		cmocka_unit_test(other_seeds_give_other_plans),
 		cmocka_unit_test(plans_keep_to_their_bounds),
 		cmocka_unit_test(plans_for_a_proxy_hit_one_leader_at_a_time),

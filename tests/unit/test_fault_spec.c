@@ -114,6 +114,11 @@ static void mistakes_are_told_with_what_is_right(void **state)
 		{"1:2 loss 5% types votes", "unknown message type 'votes'; the types are append"},
 		{"1:2 fsync-error", "'1:2' is a link"},
 		{"1 disk-full types vote", "not to disk-full"},
+		{"1 flip-byte", "takes a count"},
+		{"1 zero-page 2ppm", "takes a count"},
+		{"1 misplace-page 0", "the limits are"},
+		{"1 lose-write 1 in log", "only for damage to the log"},
+		{"1 flip-byte 1 in", "only for damage to the log"},
 		{"1:9 cut", "no node '9'"},
 	};
 	struct fault_spec s;

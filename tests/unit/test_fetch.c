@@ -61,6 +61,7 @@ struct rig {
 	struct agent_conf conf;
 	struct loop_options loop;
 	struct fetcher *fetcher;
+	uint64_t commit;
 };
 
 static void append(struct wal *w)
@@ -121,7 +122,7 @@ static int tear_down(void **state)
 /* A peer lacks everything. */
 static void fetch(struct rig *r)
 {
-	struct raft_message m = {.to = 2, .count = 4, .runs_n = 1};
+	struct raft_message m = {.to = 2, .commit = r->commit, .count = 4, .runs_n = 1};
 
 	m.runs[0].first = 1;
 	m.runs[0].term = 1;
@@ -149,16 +150,10 @@ static void a_failed_read_is_told_as_nothing_sent(void **state)
 	assert_int_equal(seen.count, 4);
 }
 
-/* It could lead on for ever, and the peer would never get what a third node has. */
-static void damage_ends_the_process(void **state)
+static void fetch_ends_the_process(struct rig *r)
 {
-	struct rig *r = *state;
-	uint8_t byte;
-
-	assert_true(faulty_peek(r->disk, FIRST, 4096 + 800, &byte, 1));
-	byte ^= 1;
-	assert_true(faulty_poke(r->disk, FIRST, 4096 + 800, &byte, 1));
 	pid_t child = fork();
+
 	if (child == 0) {
 		fetch(r);
 		_exit(0);
@@ -169,13 +164,34 @@ static void damage_ends_the_process(void **state)
 	assert_int_equal(WEXITSTATUS(status), ENDED_BY_DAMAGE);
 }
 
+/* It could lead on for ever, and the peer would never get what a third node has. */
+static void damage_ends_the_process_unless_compaction_repairs_it(void **state)
+{
+	struct rig *r = *state;
+	uint8_t byte;
+
+	assert_true(faulty_peek(r->disk, FIRST, 4096 + 800, &byte, 1));
+	byte ^= 1;
+	assert_true(faulty_poke(r->disk, FIRST, 4096 + 800, &byte, 1));
+	r->commit = 4;
+	fetch_ends_the_process(r);
+	r->conf.auto_repair = true;
+	r->commit = 3;
+	fetch_ends_the_process(r);
+	r->commit = 4;
+	fetch(r);
+	assert_int_equal(seen.told, 1);
+	assert_int_equal(seen.count, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(entries_come_from_the_disk, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_failed_read_is_told_as_nothing_sent, set_up,
 						tear_down),
-		cmocka_unit_test_setup_teardown(damage_ends_the_process, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(
+			damage_ends_the_process_unless_compaction_repairs_it, set_up, tear_down),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
