@@ -77,7 +77,7 @@ static void log_remedy(const struct err *obstacle)
 		log_error("repair",
 			  "this node has not repaired itself, because %s. Nothing was changed. %s"
 			  "when all other voters run with intact data, empty %s, except for "
-			  "offline/, and start the node; see drover-runbooks(7)",
+			  "offline/, and start the node; see droverd(8)",
 			  obstacle->text,
 			  obstacle->code == ERR_BUSY ? "Start it again when that has changed. To "
 						       "repair it by hand: "

@@ -49,8 +49,6 @@ void log_repair_step(struct log_repair *r, struct node *n)
 		*r = (struct log_repair){0};
 		return;
 	}
-	if (!r->reported)
-		log_error("event", "%s", damage.why.text);
 	r->reported = true;
 	problem_found(
 		svc->problems, PROBLEM_LOG_DAMAGED, 0, 0,

@@ -15,7 +15,7 @@ done
 
 set_key 1 node damage_faults yes
 set_key 1 store scrub_mb 0
-must restart 1
+must restart 1 --yes
 wait_for 60 sql_gives 1500 'SELECT count(*) FROM t'
 pid=$(pid_of 1)
 locks() {
