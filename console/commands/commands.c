@@ -9,6 +9,7 @@ extern const struct command command_init, command_up, command_start, command_sto
 extern const struct command command_sql, command_wal, command_verify, command_stress, command_check,
 	command_chaos;
 extern const struct command command_console, command_replay, command_doctor, command_alerts;
+extern const struct command command_repair;
 extern const struct command command_backup, command_restore, command_undo, command_snapshot;
 extern const struct command command_import, command_export;
 extern const struct command command_user, command_config, command_cert, command_key, command_regain,
@@ -63,6 +64,7 @@ const struct command *const commands[] = {
 	&command_undo,
 	&command_snapshot,
 	&command_verify,
+	&command_repair,
 	&command_stress,
 	&command_load,
 	&command_fs,

@@ -177,8 +177,8 @@ static void print_verdict(struct cli *cli, const struct verdict *v, const struct
 		return;
 	if (v->differs)
 		printf("The nodes' data DIFFERS.\n"
-		       "Status and alerts show this only after the next scheduled comparison.\n"
-		       "For the repair, see 'Nodes have different data' in "
+		       "'drover status' says whether it is being repaired; see 'Nodes have "
+		       "different data' in "
 		       "drover-troubleshooting(7).\n");
 	else if (v->missing)
 		printf("The nodes that answered hold the same data; not all answered.\n");
