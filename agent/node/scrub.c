@@ -1,6 +1,6 @@
 #include "agent/node/scrub.h"
 
-#include "agent/request/base/service.h"
+#include "agent/repair/database_scrub.h"
 #include "agent/wal/damage.h"
 #include "common/clock.h"
 #include "common/cond.h"
@@ -19,6 +19,7 @@ struct pass {
 	size_t source;
 	bool incomplete; /* something could not be read */
 	struct wal_scrub log;
+	struct database_scrub databases;
 };
 
 struct scrub {
@@ -49,7 +50,16 @@ static int scrub_log(struct service *svc, struct pass *pass, uint64_t *bytes, bo
 	return rc;
 }
 
-static scrub_source *const sources[] = {scrub_log};
+static int scrub_databases(struct service *svc, struct pass *pass, uint64_t *bytes, bool *ret_done,
+			   struct err *e)
+{
+	int rc = database_scrub_step(&pass->databases, svc, STEP_BYTES, bytes, e);
+
+	*ret_done = pass->databases.done;
+	return rc;
+}
+
+static scrub_source *const sources[] = {scrub_log, scrub_databases};
 
 /* Returns how long to rest, in us. */
 static uint64_t step(struct scrub *s)
@@ -96,6 +106,7 @@ static void *run(void *arg)
 			continue;
 	}
 	pthread_mutex_unlock(&s->lock);
+	database_scrub_end(&s->pass.databases);
 	return NULL;
 }
 

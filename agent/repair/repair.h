@@ -7,6 +7,7 @@
  *   crosscheck.h     compares digests, which finds what checksums cannot
  *   mender.h         decides on a repair; transfer.h fetches the copy from another node's donor.h
  *   damage_report.h  says what is wrong, and what happens next
+ *   database_scrub.h reads the files before they are needed, on the scrubber's thread
  *   conversion.h     gives checksums to the files of earlier releases
  *
  * Bounds: REPAIR_CALLS_MAX calls wait; further ones get ERR_BUSY.

@@ -357,7 +357,7 @@ void fault_plan_for_proxy(struct fault_plan *plan)
 	}
 }
 
-void fault_plan_with_disk_faults(struct fault_plan *plan, bool damages)
+void fault_plan_with_disk_faults(struct fault_plan *plan)
 {
 	/* Not a lost write, whose rows may be served until the next comparison. */
 	static const enum fault_kind kinds[] = {FAULT_FLIP_BYTE, FAULT_ZERO_PAGE,
@@ -375,7 +375,7 @@ void fault_plan_with_disk_faults(struct fault_plan *plan, bool damages)
 		if (changes && f->kind == PLAN_PAUSE) {
 			f->kind = PLAN_INJECT;
 			f->inject = (struct fault){.kind = FAULT_DISK_HANG};
-		} else if (changes && damages && damaged && f->kind == PLAN_INJECT &&
+		} else if (changes && damaged && f->kind == PLAN_INJECT &&
 			   !disables(f->inject.kind)) {
 			f->inject = damage;
 			f->nodes = f->nodes & damaged ? f->nodes & damaged : damaged;

@@ -73,10 +73,10 @@ void fault_plan_free(struct fault_plan *plan);
  * leader of group 1. Long plans also have times without a majority that outlast a request. */
 void fault_plan_for_proxy(struct fault_plan *plan);
 
-/* Turns some pauses into hung disks. With `damages`, it also turns some harmless injections into
+/* Turns some pauses into hung disks, and some harmless injections into
  * damage to databases. Damage may stay unnoticed for long, so the whole plan does that to the same
  * minority of the nodes. The times stay the same. */
-void fault_plan_with_disk_faults(struct fault_plan *plan, bool damages);
+void fault_plan_with_disk_faults(struct fault_plan *plan);
 
 /* Adds a read replica with the id `nodes` + 1 to some of the kills and pauses, chosen by the same
  * seed. It does not count for any quorum, and the rest of the plan stays the same. */

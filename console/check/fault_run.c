@@ -57,7 +57,6 @@ static int make_show(struct check *c, struct err *e)
 }
 
 #define ALLOW_DAMAGE "[node]\ndamage_faults = yes\n"
-#define PLANS_DAMAGE_FILES false
 
 const char *fault_run_settings(uint64_t seed)
 {
@@ -79,7 +78,7 @@ static int make_plan(const struct check *c, struct fault_plan **ret_plan, struct
 		return rc;
 	if (c->proxy)
 		fault_plan_for_proxy(*ret_plan);
-	fault_plan_with_disk_faults(*ret_plan, PLANS_DAMAGE_FILES);
+	fault_plan_with_disk_faults(*ret_plan);
 	if (!c->proxy)
 		fault_plan_with_replica(*ret_plan);
 	return 0;

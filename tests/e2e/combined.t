@@ -1,5 +1,5 @@
 #!/bin/bash
-# All features at once on the same tables, while nodes are killed and cut off: tests/e2e/combined.
+# All features at once on the same tables, while nodes are killed, cut off and damaged: tests/e2e/combined.
 #
 #   SEED=7          chooses the operations and faults, but not their timing
 #   DURATION=600    repeats rounds on the same cluster for that many seconds (default: one round)
@@ -20,12 +20,18 @@ export no_proxy=127.0.0.1
 . "$(dirname "$0")/migrate.sh"
 
 [ -z "${THOROUGH:-}" ] || : "${SEEDS:=4}" "${DURATION:=150}"
+DAMAGES=yes
 first=${SEED:-$DEFAULT_SEED}
 spare=$(free_base) || give_up 'no free ports'
 start_server --innodb-buffer-pool-size=16M
 for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 	MYSQL_LOOPS=${MYSQL_LOOPS:-$((1 << (seed + 1) % 4))} STATISTICS=yes \
-		start_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
+		make_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
+	for node in 1 2 3 4; do
+		set_key "$node" node damage_faults yes
+	done
+	must start all
+	wait_health healthy || give_up 'the cluster becomes healthy'
 	for node in 1 2 3 4; do
 		wait_for 60 log_has "$node" 'feature level [4-9]'
 	done

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The nodes compare their data on a schedule, and report a database file that was altered or damaged.
-# Needs: sqlite3 curl
+# Needs: sqlite3 curl e2e/alter_file
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -30,6 +30,7 @@ set_key 4 replica namespaces shop
 set_key 4 replica tables t1
 run_is 0 'the cluster starts' d start all
 wait_health healthy || give_up 'the cluster becomes healthy'
+must config set auto_repair=no
 must_write 'CREATE NAMESPACE shop'
 must_write 'CREATE TABLE t1(x); CREATE TABLE t2(x); INSERT INTO t1 VALUES(1); INSERT INTO t2 VALUES(2)' -d shop
 like "$(get 1 /metrics)" '^drover_comparison_interval_seconds 86400$' 'the default is daily'
@@ -50,11 +51,11 @@ holds 'the next leader compares, and misses it' until_true 60 status_has 'incomp
 like "$(get 1 /metrics)" '^drover_comparison_timestamp_seconds [1-9]' 'the last complete comparison is kept'
 unlike "$(cat "$C"/node*/droverd.log)" ': [1-9] differ' 'there was no false alarm'
 
-sqlite3 "$(shop_file 3)" 'UPDATE t2 SET x = 3'
+alter_file "$(shop_file 3)" 'UPDATE t2 SET x = 3'
 run_is 0 'n3 starts with an altered row' d start 3
 holds 'status names node and namespace' until_true 60 status_has '^n3: the data of n3 differs .* namespace shop '
 is "$code" 3 'exits with 3'
-like "$out" 'stop n3, move its data directory away' 'and has the remedy'
+like "$out" "run 'drover repair n3'" 'and has the remedy'
 like "$(get 3 /health | tr -d '\n')" '"failing".*"diverged".*503$' 'load balancers skip the node'
 like "$(get 3 /metrics)" '^drover_comparison_diverged_nodes 1$' 'the metrics count it'
 every 3600
@@ -65,7 +66,7 @@ every 1
 wait_for 60 has_leader
 run_is 0 'n3 and the replica are stopped' d stop 3 4
 mv "$C/node3/data" "$WORK/diverged"
-sqlite3 "$(shop_file 4)" 'UPDATE t1 SET x = 3'
+alter_file "$(shop_file 4)" 'UPDATE t1 SET x = 3'
 holds 'a node that is down keeps its finding' until_true 60 status_has 'DIFFERS on n3; not compared: n3 n4$'
 run_is 0 'they start' d start 3 4
 holds 'n3 is repaired, and the altered replica is found' until_true 60 status_has 'DIFFERS on n4$'

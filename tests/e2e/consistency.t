@@ -1,7 +1,7 @@
 #!/bin/bash
 # drover test on clusters that are in use: it proves what it says, harms nothing, leaves nothing, and
 # says what is missing when it cannot.
-# Needs: sqlite3
+# Needs: e2e/alter_file
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -132,7 +132,7 @@ like "$err" 'drover start all' 'and that is said'
 # One node has a row that the others do not have.
 data=$(echo "$C"/node2/data/group-*/ns-*.db)
 for file in $data; do
-	sqlite3 "$file" 'UPDATE own SET x = 2' 2>/dev/null && changed=$file
+	alter_file "$file" 'UPDATE own SET x = 2' 2>/dev/null && changed=$file
 done
 [ -n "${changed:-}" ] || give_up 'a row can be changed behind its back'
 run_is 0 'they are started' d start all

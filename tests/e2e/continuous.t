@@ -1,6 +1,6 @@
 #!/bin/bash
 # Operating a continuous backup: enabling it, its status, outages, gaps, retention, and other clusters.
-# Needs: curl sqlite3 early
+# Needs: curl early e2e/alter_file
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 R=$WORK/repository KEY=$WORK/c/keys/backup.key
@@ -236,7 +236,7 @@ run_is 8 'a new target does not silently get another key' d backup enable "$WORK
 # A row that changes behind the log's back is in the cluster's digest, but not in the backup.
 must stop all --yes
 cp -a "$C/node1" "$WORK/clone"
-sqlite3 "$C"/node1/data/group-1*/ns-1.db 'UPDATE t SET x = 0 WHERE x = 1'
+alter_file "$C"/node1/data/group-1*/ns-1.db 'UPDATE t SET x = 0 WHERE x = 1'
 must start all
 wait_for 60 verified
 holds 'verify notices data that differ' until_true 60 exits_with 1 d backup verify "$R" --key-file "$KEY"

@@ -186,6 +186,8 @@ finish() {
 		grep -Eq "$CRASHES" "$log" && crashed="$crashed$(grep -E -A 30 "$CRASHES" "$log")"
 	done
 	[ -z "$crashed" ] || fail 'no agent has crashed' "$crashed"
+	[ -n "${DAMAGES:-}" ] || ! crashed=$(grep -s 'found damage in' "$WORK"/*/node*/droverd.log) ||
+		fail 'no node reports damage, unless the test sets DAMAGES' "$crashed"
 	[ ! -e "$WORK/crashes" ] || fail 'no command has crashed' "$(<"$WORK/crashes")"
 	[ "$failed" = 0 ] || show_logs
 	echo "1..$tests"
@@ -486,6 +488,12 @@ verify_ok() { # NAME
 	else
 		fail "$1" "$said"
 	fi
+}
+
+# Changes rows of a stopped node so that only a comparison notices.
+alter_file() { # FILE SQL
+	DAMAGES=yes
+	"$(dirname "$DROVER")/e2e/alter_file" "$@"
 }
 
 log_has() { # NODE REGEX

@@ -1,6 +1,6 @@
 #!/bin/bash
 # drover verify compares a replica with filters by the tables that it has, and names what differs.
-# Needs: sqlite3
+# Needs: e2e/alter_file
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -24,7 +24,7 @@ like "$out" 'n4 +- +its part is the same' 'and says that the replica has a part 
 run_is 0 'the replica is stopped' d stop 4
 [ "$(find "$C/node4/data/group-1" -name 'ns-*.db' | wc -l)" = 1 ] ||
 	give_up 'the replica has one namespace'
-sqlite3 "$(echo "$C"/node4/data/group-1/ns-*.db)" "UPDATE t1 SET v = 'turned' WHERE x = 1"
+alter_file "$(echo "$C"/node4/data/group-1/ns-*.db)" "UPDATE t1 SET v = 'turned' WHERE x = 1"
 run_is 0 'with one row turned behind its back it is started' d start 4
 holds 'and follows again' until_true 60 sql_gives turned 'SELECT v FROM t1 WHERE x = 1' 4 --read stale
 run_is 7 'drover verify says that the data differ' d verify

@@ -102,15 +102,12 @@ static void disks_hang_and_only_a_minority_is_ever_damaged(void **state)
 	(void)state;
 	for (uint64_t seed = 0; seed < SEEDS; seed++) {
 		struct fault_plan *a = plan_of(seed, 60000, 5), *b = plan_of(seed, 60000, 5);
-		struct fault_plan *harmless = plan_of(seed, 60000, 5);
 		uint32_t damaged = 0;
-		fault_plan_with_disk_faults(b, true);
-		fault_plan_with_disk_faults(harmless, false);
+		fault_plan_with_disk_faults(b);
 		for (uint32_t i = 0; i < a->n; i++) {
 			const struct plan_fault *f = &b->faults[i];
 			assert_int_equal(fault_plan_weight(a, &a->faults[i]),
 					 fault_plan_weight(b, f));
-			assert_false(fault_forms[harmless->faults[i].inject.kind].damages);
 			seen[f->inject.kind]++;
 			if (!fault_forms[f->inject.kind].damages)
 				continue;
@@ -122,7 +119,6 @@ static void disks_hang_and_only_a_minority_is_ever_damaged(void **state)
 		assert_true(__builtin_popcount(damaged) <= 2);
 		fault_plan_free(a);
 		fault_plan_free(b);
-		fault_plan_free(harmless);
 	}
 	assert_true(seen[FAULT_DISK_HANG] && seen[FAULT_FLIP_BYTE] && seen[FAULT_ZERO_PAGE] &&
 		    seen[FAULT_MISPLACE_PAGE] && two_at_once);

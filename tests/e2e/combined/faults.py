@@ -1,10 +1,11 @@
-"""Kills, stops and partitions. At most one voter is affected at a time, so the others can work.
+"""Kills, stops, partitions and disk faults. At most one voter is affected at a time, so the others can work.
 
 A fault lasts until the cluster has done some work without the node, however long that takes.
 """
 import contextlib
 import random
 
+import scrubber
 from world import REPLICA, VOTERS
 
 SUCCESSES = 40  # during each fault, and after it
@@ -68,9 +69,26 @@ def isolate_follower_and_replica(world, rng):
             let_work(world)
 
 
+def damage(world, rng, *nodes):
+    for node in nodes:
+        kind = rng.choice(("flip-byte", "zero-page", "misplace-page"))
+        world.log(f"{kind} on n{node}; n{world.leader} leads")
+        world.command("fault", "add", node, kind, 8, "--seed", rng.randrange(1, 1 << 30), "--yes")
+    let_work(world)
+    began = scrubber.begin(world.command)
+    world.wait_for_work(lambda: [f"the repair of n{node}" for node in nodes
+                                 if not scrubber.has_ended(world.port(node, "http"), began)])
+
+
+def damage_leader_and_another(world, rng):
+    """The only fault of two voters at once. The third stays intact."""
+    damage(world, rng, world.leader, rng.choice((follower(world, rng), REPLICA)))
+
+
 def inject_all(world, number):
     rng = random.Random(f"{world.seed} faults {number}")
-    kinds = [kill_leader, kill_follower, stop_voter, isolate_leader, isolate_follower_and_replica]
+    kinds = [kill_leader, kill_follower, stop_voter, isolate_leader, isolate_follower_and_replica,
+             damage_leader_and_another]
     for fault in rng.sample(kinds, len(kinds)):
         let_work(world)
         fault(world, rng)
