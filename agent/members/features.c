@@ -284,10 +284,7 @@ static struct announcement said_by(struct features *f, uint32_t id, unsigned sta
 
 struct announced_fitness features_fitness_of(struct features *f, uint32_t id)
 {
-	unsigned standing = PEER_STANDING_SILENT;
-
-	peers_standing(f->peers, id, &standing);
-	return said_by(f, id, standing).fitness;
+	return said_by(f, id, VERSION_FEATURES).fitness;
 }
 
 static void judge_peer(struct features *f, const struct member_row *row, unsigned standing,

@@ -169,7 +169,7 @@ void features_announce(struct features *f, struct buf *b);
 unsigned features_announced(struct features *f, uint32_t peer, struct slice body);
 /* Sets the fitness for this node's next announcements. Returns whether it has changed. */
 bool features_set_fitness(struct features *f, const struct announced_fitness *fitness);
-/* As a connected peer last announced it; else all zero. */
+/* As that peer last announced it; all zero if it never has. */
 struct announced_fitness features_fitness_of(struct features *f, uint32_t id);
 /* Appends the tokens of this node and its peers that are founders (identity.h). Any thread. */
 void features_put_founders(struct features *f, struct buf *b);

@@ -5,6 +5,8 @@
  */
 #include "tests/sim/agent_world.h"
 
+#include "agent/members/announcement.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +16,8 @@
 struct peers {
 	struct process *p;
 	struct peers_events ev;
+	uint8_t announcement[ANNOUNCEMENT_BYTES_MAX]; /* the others fetch it at their ticks */
+	size_t announcement_n;
 };
 
 struct old_messages {
@@ -301,6 +305,29 @@ void net_process_died(struct process *p)
 	}
 }
 
+/* NULL: this node hears nothing from that one now. */
+static const struct peers *heard_peers(const struct process *p, uint32_t id)
+{
+	struct process *q = node_of(p->world, id);
+
+	if (q == p || !q->node || q->opening || process_paused(q) || !q->links[p->id].up ||
+	    q->links[p->id].cut)
+		return NULL;
+	return q->node->service.peers;
+}
+
+void peers_announce(struct peers *ps)
+{
+	struct buf b;
+
+	buf_init(&b, sizeof ps->announcement);
+	ps->ev.announce(ps->ev.ctx, &b);
+	assert(buf_ok(&b));
+	memcpy(ps->announcement, b.data, b.len);
+	ps->announcement_n = b.len;
+	buf_done(&b);
+}
+
 void peers_tick(struct peers *ps, uint64_t now_ms)
 {
 	struct process *p = ps->p;
@@ -323,6 +350,12 @@ void peers_tick(struct peers *ps, uint64_t now_ms)
 		}
 	}
 	process_back(before);
+	for (uint32_t i = 1; i <= w->nodes_n; i++) {
+		const struct peers *from = heard_peers(p, i);
+		if (from && from->announcement_n)
+			ps->ev.announced(ps->ev.ctx, i,
+					 slice_of(from->announcement, from->announcement_n));
+	}
 }
 
 const struct link_events *net_stream_events(const struct process *p)
@@ -356,9 +389,17 @@ void peers_ping(struct peers *ps)
 
 uint32_t peers_list(struct peers *ps, struct peer_state *ret_states)
 {
-	(void)ps;
-	(void)ret_states;
-	return 0;
+	const struct process *p = ps->p;
+	uint32_t n = 0;
+
+	for (uint32_t i = 1; i <= p->world->nodes_n; i++) {
+		if (i != p->id)
+			ret_states[n++] =
+				(struct peer_state){.id = i,
+						    .up = p->links[i].up,
+						    .heard_ms = heard_peers(p, i) ? 0 : UINT64_MAX};
+	}
+	return n;
 }
 
 int peers_new(struct peers **ret_peers, struct hub *h, const struct agent_conf *conf,

@@ -209,6 +209,11 @@ static void do_step(struct process *p, void *arg)
 {
 	struct stepping *s = arg;
 
+	/* In place of the disk monitor. The slowest processes count as hung. */
+	if (p->world->now_us >= p->disk_sample_us) {
+		p->disk_sample_us = p->world->now_us + FITNESS_SAMPLE_MS * 1000;
+		loop_disk_waited(p->node->service.loop, p->slow >= 5 ? FITNESS_HUNG_MS : 0);
+	}
 	s->wake_us = step_run(p->node, s->part, s->choice);
 }
 

@@ -109,8 +109,9 @@ struct process {
 	bool retiring;
 	uint64_t retire_until_us;
 	uint64_t paused_until_us;
-	bool late;     /* its loop sometimes handles its mail late */
-	unsigned slow; /* steps and syncs take 1 << slow times as long */
+	bool late;		 /* its loop sometimes handles its mail late */
+	unsigned slow;		 /* steps and syncs take 1 << slow times as long */
+	uint64_t disk_sample_us; /* when the loop is next told how long the disk has taken */
 
 	/* Clocks: mono = mono_base + (now - true_base) * rate / 1024. It stands still before
 	 * true_base. */
