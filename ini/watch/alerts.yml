@@ -60,12 +60,14 @@ groups:
           command: drover shell NODE -- df -h .
 
       - alert: DroverDataDiverged
-        expr: max by (job) (drover_comparison_diverged_nodes{job="drover"}) > 0
+        expr: >-
+          count by (job) (drover_databases_damaged{job="drover"} > 0)
+          or max by (job) (drover_comparison_diverged_nodes{job="drover"}) > 0
         labels: {severity: critical}
         annotations:
           summary: The data of {{ $value }} nodes differs or is damaged
           description: >-
-            These nodes can return wrong results. drover status names them, the namespace and the
+            These nodes have isolated their copies. drover status names them, the namespace and the
             remedy.
           command: drover status; drover verify
 
@@ -82,7 +84,7 @@ groups:
           command: drover status; drover verify
 
       - alert: DroverNodeStopped
-        expr: sum by (job, instance, kind) (drover_problems{job="drover", grade="stops", kind!~"disk_full|diverged"}) > 0
+        expr: sum by (job, instance, kind) (drover_problems{job="drover", grade="stops", kind!~"disk_full|diverged|damaged"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
