@@ -119,6 +119,12 @@ int rpc_start(struct rpc_conn *c, unsigned method, const struct slice *parts, si
 	return 0;
 }
 
+int conn_call(struct process *p, uint32_t to, unsigned method, struct slice body,
+	      uint32_t timeout_ms, rpc_done *done, void *ctx, struct err *e)
+{
+	return rpc_start(&(struct rpc_conn){p, to}, method, &body, 1, timeout_ms, done, ctx, e);
+}
+
 int rpc_start_long(struct rpc_conn *c, unsigned method, const struct slice *parts, size_t n,
 		   uint32_t timeout_ms, uint32_t working_ms, rpc_done *done, void *ctx,
 		   struct err *e)

@@ -117,6 +117,11 @@ static void sim_close(struct disk_file *f)
 	process_back(before);
 }
 
+const void *disk_identity(const struct disk_file *f)
+{
+	return faulty_identity(f->inner);
+}
+
 void disk_close_all(struct process *p)
 {
 	while (p->open_files)

@@ -1,6 +1,9 @@
 /* Implements agent/request/base/neighbours.h for simulated nodes. They have no live statistics, so
- * no node is asked for any. */
+ * no node is asked for any. Only the calls of agent/repair are made. */
 #include "agent/request/base/neighbours.h"
+
+#include "agent/members/member_list.h"
+#include "tests/sim/agent_world.h"
 
 int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e)
 {
@@ -37,6 +40,8 @@ int neighbours_call(struct neighbours *nb, const struct member_row *to, unsigned
 		    struct slice body, uint32_t timeout_ms, rpc_done *done, void *ctx,
 		    struct err *e)
 {
-	(void)nb, (void)to, (void)method, (void)body, (void)timeout_ms, (void)done, (void)ctx;
-	return err_set(e, ERR_UNREACHABLE, "a simulated node calls no others");
+	(void)nb;
+	if (method != RPC_REPAIR && method != RPC_DIGEST && method != RPC_BARRIER)
+		return err_set(e, ERR_UNREACHABLE, "a simulated node does not make this call");
+	return conn_call(world->at_work, to->id, method, body, timeout_ms, done, ctx, e);
 }

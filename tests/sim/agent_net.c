@@ -5,8 +5,6 @@
  */
 #include "tests/sim/agent_world.h"
 
-#include "agent/members/announcement.h"
-
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +14,6 @@
 struct peers {
 	struct process *p;
 	struct peers_events ev;
-	uint8_t announcement[ANNOUNCEMENT_BYTES_MAX]; /* the others fetch it at their ticks */
-	size_t announcement_n;
 };
 
 struct old_messages {
@@ -293,6 +289,7 @@ void net_process_died(struct process *p)
 	struct world *w = p->world;
 
 	links_process_died(p);
+	p->announcements = 0;
 	for (uint32_t i = 1; i <= w->nodes_n; i++) {
 		struct process *q = node_of(w, i);
 		p->links[i].up = false;
@@ -305,27 +302,36 @@ void net_process_died(struct process *p)
 	}
 }
 
-/* NULL: this node hears nothing from that one now. */
-static const struct peers *heard_peers(const struct process *p, uint32_t id)
-{
-	struct process *q = node_of(p->world, id);
-
-	if (q == p || !q->node || q->opening || process_paused(q) || !q->links[p->id].up ||
-	    q->links[p->id].cut)
-		return NULL;
-	return q->node->service.peers;
-}
-
+/* In worlds without features, nodes announce nothing, so their level stays the first. */
 void peers_announce(struct peers *ps)
 {
-	struct buf b;
+	struct process *p = ps->p;
 
-	buf_init(&b, sizeof ps->announcement);
-	ps->ev.announce(ps->ev.ctx, &b);
-	assert(buf_ok(&b));
-	memcpy(ps->announcement, b.data, b.len);
-	ps->announcement_n = b.len;
-	buf_done(&b);
+	if (p->world->seed % 4 == 0)
+		return;
+	struct memory *before = process_leave();
+	buf_clear(&p->announcement);
+	ps->ev.announce(ps->ev.ctx, &p->announcement);
+	assert(buf_ok(&p->announcement));
+	p->announcements++;
+	process_back(before);
+}
+
+/* Real links keep their order, so pings and announcements are late at worst. They arrive with the
+ * next tick. */
+static void listen_to(struct peers *ps, const struct process *q)
+{
+	struct world *w = q->world;
+	struct sim_link *l = &ps->p->links[q->id];
+	const struct sim_link *back = &q->links[ps->p->id];
+
+	if (!l->up || !q->node || q->incarnation != l->incarnation || process_paused(q) ||
+	    back->cut || back->stall_us > w->now_us)
+		return;
+	l->heard_us = w->now_us;
+	if (l->announced < q->announcements)
+		ps->ev.announced(ps->ev.ctx, q->id, buf_slice(&q->announcement));
+	l->announced = q->announcements;
 }
 
 void peers_tick(struct peers *ps, uint64_t now_ms)
@@ -345,17 +351,16 @@ void peers_tick(struct peers *ps, uint64_t now_ms)
 		    world_chance(w, 700)) {
 			l->up = true;
 			l->incarnation = q->incarnation;
+			l->announced = 0;
 		} else if (l->up && cut && w->now_us > l->cut_us + p->conf.silence_ms * 1000u) {
 			down_in(p, i, 1);
 		}
 	}
 	process_back(before);
-	for (uint32_t i = 1; i <= w->nodes_n; i++) {
-		const struct peers *from = heard_peers(p, i);
-		if (from && from->announcement_n)
-			ps->ev.announced(ps->ev.ctx, i,
-					 slice_of(from->announcement, from->announcement_n));
-	}
+	if (!p->announcements)
+		peers_announce(ps);
+	for (unsigned i = 0; i < w->nodes_n; i++)
+		listen_to(ps, &w->nodes[i]);
 }
 
 const struct link_events *net_stream_events(const struct process *p)
@@ -377,7 +382,7 @@ void peers_require(struct peers *ps, unsigned least_standing)
 
 bool peers_standing(struct peers *ps, uint32_t peer, unsigned *ret_standing)
 {
-	*ret_standing = PEER_STANDING_SILENT;
+	*ret_standing = ps->p->links[peer].announced ? VERSION_FEATURES : PEER_STANDING_SILENT;
 	return peers_up(ps, peer);
 }
 
@@ -392,12 +397,13 @@ uint32_t peers_list(struct peers *ps, struct peer_state *ret_states)
 	const struct process *p = ps->p;
 	uint32_t n = 0;
 
-	for (uint32_t i = 1; i <= p->world->nodes_n; i++) {
-		if (i != p->id)
-			ret_states[n++] =
-				(struct peer_state){.id = i,
-						    .up = p->links[i].up,
-						    .heard_ms = heard_peers(p, i) ? 0 : UINT64_MAX};
+	for (uint32_t id = 1; id <= p->world->nodes_n && !p->replica; id++) {
+		const struct sim_link *l = &p->links[id];
+		if (id != p->id)
+			ret_states[n++] = (struct peer_state){
+				.id = id,
+				.up = l->up,
+				.heard_ms = (p->world->now_us - l->heard_us) / 1000};
 	}
 	return n;
 }

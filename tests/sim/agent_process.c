@@ -559,6 +559,7 @@ void process_init(struct process *p, struct world *w, uint32_t id)
 	p->world = w;
 	p->id = id;
 	p->rate = 1024;
+	buf_init(&p->announcement, 4096);
 	p->mono_base_us = world_between(w, 1000000, 1000000000);
 	p->replica = id > w->nodes_n;
 	p->late = world_chance(w, 500);
@@ -569,6 +570,7 @@ void process_init(struct process *p, struct world *w, uint32_t id)
 	replica_configure(p);
 	disk_init(p);
 	p->vfs = (struct vfs_process){.disk = &p->disk,
+				      .identity = disk_identity,
 				      .random = env_random,
 				      .wall_us = env_wall_us,
 				      .sleep_us = env_sleep,
@@ -591,5 +593,6 @@ void process_done(struct process *p)
 	if (p->node || p->memory.cap)
 		came_down(p);
 	conns_done(p);
+	buf_done(&p->announcement);
 	faulty_free(p->faulty);
 }

@@ -281,6 +281,7 @@ static void run(uint64_t seed, bool trace, struct sim_result *ret_result)
 
 	memory_init();
 	vfs_faulty_register();
+	damage_observe();
 	world = &w;
 	begin(&w, seed, trace);
 	demand(&w, SETUP_US, is_ready, "tables cannot be made");

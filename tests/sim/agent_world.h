@@ -80,6 +80,8 @@ struct sim_link {
 	bool cut;	      /* nothing gets through */
 	uint64_t cut_us;      /* since */
 	uint64_t stall_us;    /* messages sent now arrive after this */
+	uint64_t heard_us;    /* when the other end last answered a ping */
+	uint64_t announced;   /* the last of its announcements that has arrived; 0: none */
 };
 
 struct process {
@@ -145,6 +147,8 @@ struct process {
 	int fatal;    /* or of agent_fatal: its error code */
 
 	struct sim_link links[NODES_MAX + 1]; /* to the other nodes */
+	struct buf announcement;	      /* the newest one, */
+	uint64_t announcements;		      /* and their number since its start */
 	struct rpc_call *calls;		      /* requests in progress */
 	struct sending *sendings;	      /* requests that it has forwarded: agent_conn.c */
 	uint64_t timers;		      /* number of timers set so far */
@@ -259,6 +263,7 @@ void process_set_rate(struct process *p, uint64_t rate);
 /* agent_disk.c */
 void disk_init(struct process *p);
 void disk_set_room(struct process *p, uint64_t bytes); /* 0: unlimited */
+const void *disk_identity(const struct disk_file *f);
 void disk_close_all(struct process *p);
 
 /* agent_writer.c */
@@ -313,6 +318,10 @@ void rpc_drop(struct event *ev); /* frees an event that will not happen, at the 
 #define RPC_LOCAL 0
 
 /* agent_conn.c */
+/* As rpc_start(), without a connection. */
+int conn_call(struct process *p, uint32_t to, unsigned method, struct slice body,
+	      uint32_t timeout_ms, void (*done)(void *ctx, int status, struct slice body),
+	      void *ctx, struct err *e);
 void conns_done(struct process *p); /* at the end of a run */
 
 /* agent_clients.c */
@@ -411,6 +420,10 @@ void faults_squeeze(struct world *w);
 void faults_rot_copy(struct process *p);
 /* Called when a part of a snapshot is sent. */
 void faults_at_copy(struct world *w, uint32_t from, uint32_t to);
+
+/* agent_damage.c */
+void damage_observe(void);	      /* before any node uses SQLite */
+void damage_check(struct process *p); /* after each of its steps */
 
 /* agent_check.c */
 void check_init(struct world *w);

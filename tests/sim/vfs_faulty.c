@@ -16,6 +16,7 @@ struct file;
 struct vfs_inode {
 	struct vfs_inode *next;
 	struct vfs_process *process;
+	const void *identity;
 	unsigned refs;
 	unsigned shared;	/* number of handles at SHARED or above */
 	struct file *reserved;	/* the handle at RESERVED or above */
@@ -51,17 +52,18 @@ static struct file *file_of(sqlite3_file *f)
 	return (struct file *)f;
 }
 
-static struct vfs_inode *inode_get(struct vfs_process *p, const char *path)
+static struct vfs_inode *inode_get(struct vfs_process *p, const char *path, const void *identity)
 {
 	struct vfs_inode *in = p->inodes;
 
-	while (in && strcmp(in->path, path) != 0)
+	while (in && in->identity != identity)
 		in = in->next;
 	if (!in) {
 		in = calloc(1, sizeof *in + strlen(path) + 1);
 		assert(in);
 		memcpy(in->path, path, strlen(path) + 1);
 		in->process = p;
+		in->identity = identity;
 		in->next = p->inodes;
 		p->inodes = in;
 	}
@@ -204,10 +206,16 @@ static int on_size(sqlite3_file *file, sqlite3_int64 *ret_size)
 
 static int on_control(sqlite3_file *file, int op, void *arg)
 {
-	(void)file;
-	(void)op;
-	(void)arg;
-	return SQLITE_NOTFOUND;
+	const struct vfs_inode *in = file_of(file)->inode;
+	const struct disk *d = in->process->disk;
+	struct disk_file *named = NULL;
+
+	if (op != SQLITE_FCNTL_HAS_MOVED)
+		return SQLITE_NOTFOUND;
+	*(int *)arg = d->open(d->ctx, in->path, DISK_READ, &named, NULL) != 0 ||
+		      in->process->identity(named) != in->identity;
+	d->close(named);
+	return SQLITE_OK;
 }
 
 static int on_sector(sqlite3_file *file)
@@ -370,7 +378,7 @@ static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *file, int fla
 		return SQLITE_CANTOPEN;
 	f->f = df;
 	f->read_only = !(flags & SQLITE_OPEN_READWRITE);
-	f->inode = inode_get(p, name);
+	f->inode = inode_get(p, name, p->identity(df));
 	f->sync_name = created && flags & (SQLITE_OPEN_MAIN_JOURNAL | SQLITE_OPEN_SUPER_JOURNAL |
 					   SQLITE_OPEN_WAL);
 	f->base.pMethods = &methods;

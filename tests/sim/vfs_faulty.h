@@ -21,6 +21,7 @@ struct vfs_inode;
 
 struct vfs_process {
 	const struct disk *disk;
+	const void *(*identity)(const struct disk_file *f); /* like the number of its inode */
 	uint64_t (*random)(void *ctx);
 	uint64_t (*wall_us)(void *ctx);
 	void (*sleep_us)(void *ctx, uint64_t us);

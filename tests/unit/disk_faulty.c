@@ -622,6 +622,11 @@ bool faulty_remove(struct faulty *d, const char *path)
 	return was;
 }
 
+const void *faulty_identity(const struct disk_file *f)
+{
+	return f->inode;
+}
+
 unsigned faulty_count(struct faulty *d)
 {
 	pthread_mutex_lock(&d->lock);

@@ -68,6 +68,8 @@ bool faulty_peek(struct faulty *d, const char *path, uint64_t offset, void *to, 
 bool faulty_poke(struct faulty *d, const char *path, uint64_t offset, const void *p, size_t n);
 bool faulty_set_size(struct faulty *d, const char *path, uint64_t bytes);
 bool faulty_remove(struct faulty *d, const char *path);
+/* The same for all open handles of a file, whatever its name is now. */
+const void *faulty_identity(const struct disk_file *f);
 unsigned faulty_count(struct faulty *d); /* number of files */
 
 #endif
