@@ -161,12 +161,41 @@ static int read_checked(struct file *f, void *to, int n, sqlite3_int64 at)
 	return checksum_holds(&db->format, number, to) ? rc : report(f, number, false);
 }
 
+static bool is_whole_frame(const struct file *f, int n, sqlite3_int64 at)
+{
+	int bytes = n - FRAME_HEADER_BYTES;
+
+	return is_wal(f) && bytes >= PAGE_BYTES_MIN && (bytes & (bytes - 1)) == 0 &&
+	       at % n == WAL_HEADER_BYTES;
+}
+
+/* For SQLite's recovery, which comes before page 1 is read. A frame's own checksum is the same for
+ * every trailer (checksum.h), so it misses a torn write that has lost nothing else. Such a frame is
+ * made invalid here, like any other that is torn. */
+static int read_frame(struct file *f, uint8_t *frame, int n, sqlite3_int64 at)
+{
+	uint8_t header[CHECKSUM_FILE_HEADER_BYTES];
+	int rc = layer_read_unchecked(&f->base, frame, n, at);
+	struct checksum_file format =
+		checksum_file_of(f->database->path, (uint32_t)n - FRAME_HEADER_BYTES);
+
+	if (rc || f->database->checksums == CHECKSUMS_OFF ||
+	    checksum_holds(&format, frames_big32(frame), frame + FRAME_HEADER_BYTES))
+		return rc;
+	rc = BELOW(&f->database->base, xRead, header, sizeof header, 0);
+	if (!rc && checksum_is_declared(header))
+		frame[FRAME_HEADER_BYTES - 1] ^= 1;
+	return rc == SQLITE_IOERR_SHORT_READ ? SQLITE_OK : rc;
+}
+
 /* Since 3.45, SQLite reads the beginning of an overflow page without the rest. */
 static int on_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at)
 {
 	struct file *f = of(file);
 	int bytes = (int)f->format.page_bytes;
 
+	if (is_whole_frame(f, n, at))
+		return read_frame(f, to, n, at);
 	if (f->checksums != CHECKSUMS_ON || n >= bytes || at == 0 || at % bytes != 0)
 		return read_checked(f, to, n, at);
 	if (!f->page && !(f->page = malloc((size_t)bytes)))

@@ -11,8 +11,8 @@
  * A page that fails the check, that the disk cannot read, or that is missing at the end of a file
  * is damaged. The read then fails with SQLITE_IOERR_DATA, and the observer is told at once, even if
  * SQLite goes on to ignore the error. A crash or power failure causes no such page: SQLite reads
- * only frames that its recovery has accepted, and a page that a checkpoint has torn is still in the
- * WAL.
+ * only frames that its recovery has accepted, which ends at one that fails the check, and a page
+ * that a checkpoint has torn is still in the WAL.
  *
  * Not found here: a write that the disk has lost, which leaves an older valid page, and frames that
  * SQLite's recovery has dropped (wal_tail.h). Memory mapping is turned off.
