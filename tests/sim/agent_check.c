@@ -272,7 +272,7 @@ void check_node(struct process *p)
 
 	if (!p->node || p->opening)
 		return;
-	damage_check(p);
+	mending_check(p);
 	if (p->replica) {
 		replica_check(p);
 		return;

@@ -81,6 +81,8 @@ bool faults_all_disks_whole(struct world *w)
 /* At most as many nodes lose data as the smallest possible number of voters tolerates. */
 static bool may_lose(struct world *w, struct process *p)
 {
+	if (!damage_allows_loss(p))
+		return false;
 	return p->replica || lost_but(w, p) < (w->churn ? 1 : (w->nodes_n - 1) / 2);
 }
 
@@ -535,6 +537,7 @@ static void mend_node(struct process *p)
 	for (uint32_t to = 1; to <= p->world->all_n; to++)
 		p->links[to].stall_us = 0;
 	p->slow = 0;
+	p->conf.auto_repair = true;
 	p->armed = false;
 	p->paused_until_us = 0;
 	process_set_rate(p, 1024);

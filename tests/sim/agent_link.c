@@ -315,8 +315,10 @@ static int send_parts(struct link *l, uint8_t type, const struct slice *parts, s
 	world_trace(w, "node %u -> %u: stream frame %u of %zu bytes", p->id, l->peer.node_id, type,
 		    bytes);
 	account_sent(l->c->account, type, slice_of(f->body, f->n));
-	if (type == STREAM_SNAPSHOT_TELL)
+	if (type == STREAM_SNAPSHOT_TELL) {
+		mending_check_snapshot(p, slice_of(f->body, f->n));
 		faults_at_copy(w, p->id, l->peer.node_id);
+	}
 	l->stats.sent_frames++;
 	l->stats.sent_bytes += bytes;
 	if (!w->calm && !(w->deaf_sources && l->side == 1) && world_chance(w, w->stream_loss))

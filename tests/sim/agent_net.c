@@ -179,8 +179,10 @@ bool peers_send_snapshot(struct peers *ps, uint32_t peer, uint8_t type, struct s
 		buf_append(&body, rest.p, rest.n);
 		assert(buf_ok(&body));
 		post(p, peer, &body);
-		if (type == PEER_SNAPSHOT_TELL)
+		if (type == PEER_SNAPSHOT_TELL) {
+			mending_check_snapshot(p, rest);
 			faults_at_copy(p->world, p->id, peer);
+		}
 		process_effect(p, EFFECT_SNAPSHOT, true);
 	}
 	process_back(before);

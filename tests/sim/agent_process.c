@@ -15,6 +15,7 @@
 
 #define DATA "d"
 #define HAND_OVER_US 1000000
+#define EXITS_MAX 3 /* of a node with a damaged group 0, before its disk is emptied */
 
 static const char *const effect_names[EFFECTS] = {
 	"anything",   "log append", "log sync", "log files", "apply",	   "checkpoint", "marker",
@@ -72,6 +73,7 @@ static void came_down(struct process *p)
 	p->opening = p->retiring = p->log_kicked = p->log_busy = p->prepare_busy = false;
 	p->prepare_full = p->armed = p->truncating = false;
 	p->paused_until_us = 0;
+	memset(p->harm.isolated, 0, sizeof p->harm.isolated);
 	for (unsigned i = 0; i < STEP_PARTS_MAX; i++)
 		p->parts[i] = (struct part){.at_us = NEVER};
 	memory_drop(&p->memory);
@@ -141,6 +143,8 @@ bool process_enter(struct process *p, void (*what)(struct process *p, void *arg)
 		process_crash(p, CRASH_KILL);
 	else
 		came_down(p);
+	if (p->fatal == ERR_CORRUPT && p->harm.vital && ++p->harm.exits >= EXITS_MAX)
+		process_wipe(p);
 	return false;
 }
 
@@ -153,7 +157,7 @@ void agent_fatal(const char *part, const struct err *e)
 	memory_enter(NULL);
 	world_trace(world, "node %u: %s ends the process: %s", p->id, part, e->text);
 	world_note(world, p->id, (uint64_t)-e->code);
-	if (e->code == ERR_CORRUPT && !p->damaged)
+	if (e->code == ERR_CORRUPT && !p->damaged && !p->harm.vital)
 		world_fail(world, "node %u ended with undamaged files: %s", p->id, e->text);
 	agent_counters[COUNT_ROT_READ] += e->code == ERR_CORRUPT;
 	p->fatal = e->code;
@@ -378,7 +382,7 @@ static void refused(struct process *p, const struct opening *o)
 	world_note(w, p->id, (uint64_t)-o->rc);
 	came_down(p);
 	if (o->rc == ERR_CORRUPT) {
-		if (!p->damaged)
+		if (!p->damaged && !p->harm.vital)
 			world_fail(w, "node %u refuses undamaged files: %s", p->id, o->e.text);
 		agent_counters[COUNT_REFUSALS]++;
 		p->refused = true;
@@ -491,6 +495,7 @@ void process_wipe(struct process *p)
 	p->wipes++;
 	p->lost_us = p->world->now_us;
 	memset(p->seen, 0, sizeof p->seen);
+	memset(&p->harm, 0, sizeof p->harm);
 	net_forget(p);
 }
 
@@ -516,6 +521,10 @@ static void make_conf(struct process *p)
 	c->wal_keep_entries =
 		world_chance(w, 200) ? 100000 : world_between(w, 5, w->spoils ? 60 : 400);
 	c->wal_keep_bytes = world_between(w, 3, 12) * c->segment_bytes;
+	if (w->spread == SPREAD_ALL_BUT_ONE) {
+		c->wal_keep_entries = 100000;
+		c->wal_keep_bytes = 1000 * c->segment_bytes;
+	}
 	c->cache_kib = 256;
 	c->reader_cache_kib = 64;
 	c->readers = 2;

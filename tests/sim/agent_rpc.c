@@ -28,6 +28,7 @@ struct rpc_call {
 	struct ask *ask;
 	unsigned method;
 	uint64_t until_us;
+	uint64_t forbidden; /* of mending_forbids() */
 	struct buf body;
 	struct local_request local;
 };
@@ -90,6 +91,8 @@ static void do_call(struct process *p, void *arg)
 {
 	struct rpc_call *c = arg;
 
+	if (c->method == RPC_SQL)
+		c->forbidden = mending_forbids(p, buf_slice(&c->body));
 	if (c->method != RPC_LOCAL) {
 		service_call(&p->node->service, c);
 		return;
@@ -232,6 +235,8 @@ void rpc_reply(struct rpc_call *c, int status, struct slice body)
 	struct memory *before = process_leave();
 
 	process_effect(p, EFFECT_REPLY, false);
+	if (status == 0)
+		mending_check_response(p, c->forbidden, body);
 	world_note_bytes(w, body.p, body.n);
 	if (world_chance(w, w->weather.client_loss)) {
 		if (world_chance(w, 500))

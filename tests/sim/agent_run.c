@@ -25,6 +25,9 @@
 #define STAY_US 2000000
 #define OFFLINE_WRITES 0x0ff11e
 #define LEASES 0x1ea5e
+#define DAMAGE 0xda3a6e
+#define MEND_US 90000000 /* a replica may wait for a minute here too */
+#define SCRUB_US 500000
 #define LOG_NONE ((enum log_level)(LOG_ERROR + 1))
 
 /* Uses separate random numbers, so that worlds without such a part, including those of
@@ -78,6 +81,8 @@ static void begin(struct world *w, uint64_t seed, bool trace)
 	if (has(seed, OFFLINE_WRITES, 800) && seed % 4)
 		tills_init(w);
 	w->leases = has(seed, LEASES, 400) && seed % 4;
+	if (has(seed, DAMAGE, 450) && seed % 4)
+		damage_init(w);
 	for (unsigned i = 0; i < w->all_n; i++)
 		process_init(&w->nodes[i], w, i + 1);
 	w->weather = (struct weather){.delay_us = 100, .spread_us = 100};
@@ -218,14 +223,36 @@ static void check_placement(struct world *w)
 	world_fail(w, "the leaders keep moving");
 }
 
+/* Reads every page on every node, again and again, until all are intact. */
+static void check_mended(struct world *w)
+{
+	uint64_t until_us = w->now_us + MEND_US;
+
+	/* Some damage to a WAL shows only in its recovery. */
+	for (unsigned i = 0; i < w->all_n && !w->failure[0]; i++)
+		if (w->nodes[i].harm.groups && w->nodes[i].node && world_chance(w, 500))
+			process_crash(&w->nodes[i], CRASH_KILL);
+	while (!w->failure[0]) {
+		uint32_t damaged = 0;
+		for (unsigned i = 0; i < w->all_n; i++)
+			if (!mending_scrub(&w->nodes[i]))
+				damaged = i + 1;
+		if (!damaged)
+			return;
+		if (w->now_us > until_us)
+			world_fail(w, "the databases of node %u do not become intact", damaged);
+		run_until(w, w->now_us + SCRUB_US, NULL);
+	}
+}
+
 static void last_part(struct world *w)
 {
 	clients_forget_successes(w);
 	tellers_forget_successes(w);
 	scribes_forget_successes(w);
 	/* With changing voters, a majority of all nodes need not contain a majority of the
-	 * voters. */
-	if (world_chance(w, 300) && faults_all_disks_whole(w) && !w->churn) {
+	 * voters. Nor need it have an intact copy. */
+	if (world_chance(w, 300) && faults_all_disks_whole(w) && !w->churn && !w->spread) {
 		faults_heal(w, false);
 		demand(w, PROGRESS_US, all_progress,
 		       "a majority does not get every client's writes done");
@@ -246,6 +273,7 @@ static void last_part(struct world *w)
 	demand(w, FOLLOW_US, all_merged, "the queues of offline writes do not end");
 	tills_stop(w);
 	demand(w, PROGRESS_US, all_idle, "requests do not come to an end");
+	check_mended(w);
 	demand(w, FOLLOW_US, all_merged, "not all queues of offline writes are merged");
 	demand(w, PROGRESS_US, all_up, "not all nodes have caught up");
 	demand(w, FOLLOW_US, all_followed, "not all replicas have caught up");
@@ -281,7 +309,7 @@ static void run(uint64_t seed, bool trace, struct sim_result *ret_result)
 
 	memory_init();
 	vfs_faulty_register();
-	damage_observe();
+	mending_observe();
 	world = &w;
 	begin(&w, seed, trace);
 	demand(&w, SETUP_US, is_ready, "tables cannot be made");
@@ -312,6 +340,10 @@ static const char *const counter_names[] = {"elections",
 					    "bit rot",
 					    "bit rot under a running node",
 					    "bit rot found by a read",
+					    "damaged pages",
+					    "damaged pages of a stopped node",
+					    "groups found damaged",
+					    "reads asked of a damaged copy",
 					    "writes",
 					    "reads",
 					    "unknown",

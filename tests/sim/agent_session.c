@@ -184,8 +184,10 @@ static void settle(struct session *s, const struct sql_answer *a)
 		other_node(s);
 		break;
 	default:
-		/* A filtered replica may not have the table, which the client cannot know. */
-		if (!replica_is_filtered(&s->w->nodes[s->node - 1])) {
+		/* A filtered replica may not have the table, which the client cannot know. A
+		 * damaged leader reports the damage if it sees no better node. */
+		if (!replica_is_filtered(&s->w->nodes[s->node - 1]) &&
+		    !(a->status == ERR_CORRUPT && s->w->spread)) {
 			finish(s, a->status, a);
 			return;
 		}

@@ -153,6 +153,16 @@ struct process {
 	struct sending *sendings;	      /* requests that it has forwarded: agent_conn.c */
 	uint64_t timers;		      /* number of timers set so far */
 
+	/* Damage to its databases since its disk was last emptied. */
+	struct {
+		uint32_t groups; /* one bit for each that has had some */
+		bool vital;	 /* also in a file without which the node cannot run */
+		unsigned exits;	 /* because of that */
+		/* For agent_mending.c: */
+		uint64_t state[GROUPS_MAX], changes;
+		bool isolated[GROUPS_MAX];
+	} harm;
+
 	/* What the checks have recorded about this node. */
 	struct {
 		uint64_t term, commit, synced, applied, last_index;
@@ -167,6 +177,9 @@ struct weather {
 	uint64_t delay_us, spread_us;
 	unsigned client_loss;
 };
+
+/* Whose databases are damaged: agent_damage.c. */
+enum spread { SPREAD_NONE, SPREAD_NODES, SPREAD_NAMESPACES, SPREAD_ALL_BUT_ONE };
 
 struct clients;
 struct tellers;
@@ -206,6 +219,7 @@ struct world {
 	struct definer *definer;   /* NULL: no definitions that each node carries out */
 	struct placer *placer;	   /* NULL: the balancer has its defaults */
 	bool leases;
+	enum spread spread;
 	struct tills *tills; /* NULL: no offline writes */
 	struct checks *checks;
 	bool calm;	    /* no more faults */
@@ -422,8 +436,18 @@ void faults_rot_copy(struct process *p);
 void faults_at_copy(struct world *w, uint32_t from, uint32_t to);
 
 /* agent_damage.c */
-void damage_observe(void);	      /* before any node uses SQLite */
-void damage_check(struct process *p); /* after each of its steps */
+void damage_init(struct world *w);
+bool damage_allows_loss(const struct process *p); /* of all that is on its disk */
+
+/* agent_mending.c */
+void mending_observe(void);	       /* before any node uses SQLite */
+void mending_check(struct process *p); /* after each of its steps */
+void mending_check_snapshot(struct process *p, struct slice sent);
+/* For an arriving RPC_SQL. Pass the result to mending_check_response(). */
+uint64_t mending_forbids(struct process *p, struct slice request);
+void mending_check_response(struct process *p, uint64_t forbidden, struct slice response);
+/* Lets the node read all pages of its databases. Returns whether it has, and they are intact. */
+bool mending_scrub(struct process *p);
 
 /* agent_check.c */
 void check_init(struct world *w);
@@ -463,6 +487,10 @@ enum counter {
 	COUNT_ROT,
 	COUNT_ROT_RUNNING,
 	COUNT_ROT_READ,
+	COUNT_DAMAGE,
+	COUNT_DAMAGE_STOPPED,
+	COUNT_DAMAGE_FOUND,
+	COUNT_DAMAGE_ASKED,
 	COUNT_WRITES,
 	COUNT_READS,
 	COUNT_UNKNOWN,
