@@ -142,3 +142,16 @@ int hub_new(struct hub **ret_hub, const struct hub_options *o, struct err *e)
 	*ret_hub = h;
 	return 0;
 }
+
+/* A simulated call has no connection to close. It ends with its timeout. */
+void hub_hang_up(struct hub *h, uint32_t node_id)
+{
+	(void)h, (void)node_id;
+}
+
+/* Only `drover fault` uses it, which the simulator's own faults replace. */
+void hub_lose(struct hub *h, hub_loses *loses, void *ctx)
+{
+	(void)h, (void)loses, (void)ctx;
+	assert(!"a simulated node gets no such faults");
+}
