@@ -91,6 +91,19 @@ void checksum_stamp(const struct checksum_file *f, uint32_t number, uint64_t ser
 	balance(before, trailer);
 }
 
+uint64_t checksum_serial(const void *salts, uint32_t count)
+{
+	return XXH3_64bits(salts, FIELD_BYTES) << 32 | count;
+}
+
+bool checksum_has_salts(const struct checksum_file *f, const uint8_t *page, const void *salts)
+{
+	uint64_t serial;
+
+	memcpy(&serial, page + f->page_bytes - CHECKSUM_RESERVED_BYTES, sizeof serial);
+	return serial == checksum_serial(salts, (uint32_t)serial);
+}
+
 bool checksum_is_same_write(const struct checksum_file *f, const uint8_t *a, const uint8_t *b)
 {
 	uint32_t at = f->page_bytes - CHECKSUM_RESERVED_BYTES;

@@ -3,7 +3,8 @@
  * A file with checksums reserves the last CHECKSUM_RESERVED_BYTES of each page, which SQLite
  * records in the file's header and otherwise ignores. So any SQLite can read the file.
  *
- *   serial    8 bytes  differs for each write of a page, so a copy can be told from a rewrite
+ *   serial    8 bytes  differs for each write of a page, so a copy can be told from a rewrite;
+ *                      its upper half identifies the salts of the WAL that it was written to
  *   checksum  8 bytes  of all bytes before it, the page's number and the file's name; big-endian
  *   balance   8 bytes  see below
  *
@@ -39,6 +40,9 @@ bool checksum_is_expected(const struct checksum_file *f, const uint8_t *first_pa
 
 void checksum_stamp(const struct checksum_file *f, uint32_t number, uint64_t serial, uint8_t *page);
 bool checksum_holds(const struct checksum_file *f, uint32_t number, const uint8_t *page);
+/* The serial for a connection's write number `count` to a WAL with these 8 bytes of salts. */
+uint64_t checksum_serial(const void *salts, uint32_t count);
+bool checksum_has_salts(const struct checksum_file *f, const uint8_t *page, const void *salts);
 /* Whether two valid pages come from the same write. */
 bool checksum_is_same_write(const struct checksum_file *f, const uint8_t *a, const uint8_t *b);
 

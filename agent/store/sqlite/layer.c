@@ -33,8 +33,9 @@ struct file {
 	bool is_copy; /* LAYER_URI_CHECKSUMS */
 	bool has_wal;
 	struct checksum_file format;
-	uint64_t serial; /* of the last stamp; 0: there was none */
-	uint8_t *page;	 /* for reads of a part; NULL: there was none */
+	uint32_t stamps;  /* counts them from a random number; 0: there was none */
+	uint8_t salts[8]; /* of the last frame that was written to its WAL */
+	uint8_t *page;	  /* for reads of a part; NULL: there was none */
 	/* Of a WAL: */
 	struct gather gather;
 	sqlite3_int64 next_page_at; /* follows the last frame header that was written, */
@@ -208,9 +209,10 @@ static int on_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at)
 /* SQLite does not use the reserved bytes, and the page belongs to this connection. */
 static void stamp(struct file *db, uint32_t number, const void *page)
 {
-	if (!db->serial)
-		sqlite3_randomness(sizeof db->serial, &db->serial);
-	checksum_stamp(&db->format, number, ++db->serial, (uint8_t *)(uintptr_t)page);
+	if (!db->stamps)
+		sqlite3_randomness(sizeof db->stamps, &db->stamps);
+	checksum_stamp(&db->format, number, checksum_serial(db->salts, ++db->stamps),
+		       (uint8_t *)(uintptr_t)page);
 }
 
 /* Writes empty pages from the end of the file up to this one. */
@@ -245,7 +247,14 @@ static int write_database(struct file *db, const void *from, int n, sqlite3_int6
 
 static int write_wal(struct file *f, const void *from, int n, sqlite3_int64 at)
 {
+	static const uint8_t none[sizeof f->salts];
+
 	if (n == FRAME_HEADER_BYTES) {
+		/* Once a transaction has replaced one of its frames, the salts are filled in later.
+		 */
+		const uint8_t *salts = (const uint8_t *)from + FRAME_SALTS_AT;
+		if (memcmp(salts, none, sizeof none) != 0)
+			memcpy(f->database->salts, salts, sizeof none);
 		f->next_page_at = at + n;
 		f->next_page = frames_big32(from);
 	} else if (at > 0 && f->database->checksums == CHECKSUMS_ON) {

@@ -15,7 +15,9 @@ static int is_in_file(const struct frames *f, const uint8_t *frame, uint8_t *pag
 	const struct checksum_file *format = layer_checksums(f->file);
 	uint32_t number = frames_big32(frame);
 
-	if (!number || !checksum_holds(format, number, frame + FRAME_HEADER_BYTES))
+	/* A torn frame may have a new header before a page from the WAL's previous use. */
+	if (!number || !checksum_holds(format, number, frame + FRAME_HEADER_BYTES) ||
+	    !checksum_has_salts(format, frame + FRAME_HEADER_BYTES, f->salts))
 		return SQLITE_OK;
 	int rc = layer_read_unchecked(f->file, page, (int)f->page_bytes,
 				      (int64_t)(number - 1) * f->page_bytes);
