@@ -8,6 +8,7 @@
 #include "agent/request/admin/member.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/statement_stats.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/per_user/route.h"
 #include "agent/request/read/pool.h"
 #include "agent/request/read/result_stream.h"
@@ -157,7 +158,7 @@ static bool leaves_damage(struct job *job, const struct err *e)
 	struct executor *executor = job->service->executors->of[job->group];
 	if (!job->sql.attached.n && !job->command)
 		store_note_error(executor_store(executor), job->ns, e);
-	if (parts_begun(&job->request) || job->command ||
+	if (parts_begun(&job->request) || job->command || offline_must_stay(job) ||
 	    loop_is_last_resort(job->service->loop, job->group))
 		return false;
 	executor_refuse_damaged(executor, job);

@@ -346,7 +346,13 @@ static void refuse_damaged(struct job *job)
 
 	if (job->sql.step > SQL_STEP_FIRST && job->sql.flags & SQL_SNAPSHOT)
 		store_frozen_end(executor_store(executor), job->sql.client, job->sql.transaction);
-	executor_refuse_damaged(executor, job);
+	if (offline_must_stay(job))
+		job_fail(job, ERR_BUSY,
+			 "the database is damaged on %s, which has offline writes queued for it; "
+			 "try again when it has been repaired",
+			 job->service->conf->name);
+	else
+		executor_refuse_damaged(executor, job);
 }
 
 void service_route(struct job *job)

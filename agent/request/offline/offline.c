@@ -214,6 +214,12 @@ bool offline_takes(struct job *job, const struct namespace_list_row *row)
 	return false;
 }
 
+bool offline_must_stay(const struct job *job)
+{
+	return job->service->replica && !job->offline.passed &&
+	       has_backlog(job->service->offline, job_namespace(job));
+}
+
 bool offline_takes_write(struct job *job)
 {
 	return job->offline.may_queue && !job->offline.passed &&

@@ -40,6 +40,9 @@ void offline_stop(struct offline *o);
 uint64_t offline_step(struct offline *o);
 bool offline_waits(struct offline *o);
 
+/* Whether the job's namespace has a queue here, which forwarding the job would overtake. */
+bool offline_must_stay(const struct job *job);
+
 /* Each returns true if it has taken the job. Call the first when its namespace is known, the second
  * when it turns out to write, and the third when forwarding it has failed with `status`. */
 bool offline_takes(struct job *job, const struct namespace_list_row *row);
