@@ -367,7 +367,7 @@ $(SIM_LIB): $(patsubst %.c,$(B)/simobj/%.o,$(MARKED_SRC)) $(call obj,$(filter-ou
 	$(Q)$(AR) rcs $@ $^
 
 # Simulated processes' memory is known, so that a crash can free it (tests/sim/agent_memory.h).
-SIM_WRAP := $(WRAP_ALLOC) -Wl,--wrap=free,--wrap=strdup \
+SIM_WRAP := $(WRAP_ALLOC) -Wl,--wrap=free,--wrap=strdup,--wrap=pthread_mutex_lock,--wrap=pthread_mutex_unlock \
 	-Wl,--wrap=ZSTD_createCCtx,--wrap=ZSTD_freeCCtx
 $(SIM_BIN): $(patsubst %.c,$(B)/simobj/%.o,$(SIM_SRC) tests/unit/disk_faulty.c tests/unit/disk_names.c) $(SIM_LIB)
 	@mkdir -p $(@D)

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <jansson.h>
+#include <pthread.h>
 #include <sqlite3.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -210,9 +211,38 @@ struct memory *memory_enter(struct memory *m)
 	return before;
 }
 
+/* All processes share the program's static locks, so one that dies must release those it holds. */
+extern char etext[], end[];
+static pthread_mutex_t *held[8];
+static unsigned held_n;
+
+int __real_pthread_mutex_lock(pthread_mutex_t *lock);
+int __real_pthread_mutex_unlock(pthread_mutex_t *lock);
+int __wrap_pthread_mutex_lock(pthread_mutex_t *lock);
+int __wrap_pthread_mutex_unlock(pthread_mutex_t *lock);
+
+int __wrap_pthread_mutex_lock(pthread_mutex_t *lock)
+{
+	if ((uintptr_t)lock >= (uintptr_t)etext && (uintptr_t)lock < (uintptr_t)end) {
+		assert(held_n < sizeof held / sizeof *held);
+		held[held_n++] = lock;
+	}
+	return __real_pthread_mutex_lock(lock);
+}
+
+int __wrap_pthread_mutex_unlock(pthread_mutex_t *lock)
+{
+	for (unsigned i = 0; i < held_n; i++)
+		if (held[i] == lock)
+			held[i] = held[--held_n];
+	return __real_pthread_mutex_unlock(lock);
+}
+
 void memory_drop(struct memory *m)
 {
 	assert(in_force != m);
+	while (held_n > 0)
+		__real_pthread_mutex_unlock(held[--held_n]);
 	/* All processes share SQLite's list of VFSs, and each overlay is in it. */
 	for (sqlite3_vfs *v = sqlite3_vfs_find(NULL); v && m->cap; v = v->pNext)
 		if (m->slots[find(m, v)])
