@@ -17,14 +17,16 @@ void file_scrub_end(struct file_scrub *f)
 	page_view_close(&f->view);
 }
 
-/* What cannot be read is left as zeros, which fail the check. */
-static void read_from_disk(sqlite3_file *file, uint8_t *to, size_t n, int64_t at)
+/* What cannot be read is left as zeros, which fail the check. false: the cause of that is not the
+ * disk. */
+static bool read_from_disk(sqlite3_file *file, uint8_t *to, size_t n, int64_t at)
 {
 	prefetch_bypass_cache(true);
 	int rc = layer_read_unchecked(file, to, (int)n, at);
 	prefetch_bypass_cache(false);
 	if (rc && rc != SQLITE_IOERR_SHORT_READ)
 		memset(to, 0, n);
+	return !rc || rc == SQLITE_IOERR_SHORT_READ || rc == SQLITE_IOERR_CORRUPTFS;
 }
 
 static int confirm_page(struct page_view *v, uint32_t number, uint8_t *page, struct err *e)
@@ -57,7 +59,8 @@ static int scrub_frames(struct file_scrub *f, const struct frames *wal, uint32_t
 	size_t bytes = FRAME_HEADER_BYTES + format->page_bytes;
 	struct frames after;
 
-	read_from_disk(wal->wal, piece, n * bytes, frames_offset(wal, f->frames + 1));
+	if (!read_from_disk(wal->wal, piece, n * bytes, frames_offset(wal, f->frames + 1)))
+		return err_set(e, ERR_IO, "cannot read the WAL");
 	for (const uint8_t *frame = piece; n-- > 0; frame += bytes) {
 		uint32_t number = frames_page_in(wal->file, ++f->frames);
 		if (frames_big32(frame) == number &&
