@@ -26,6 +26,14 @@ static int check_copy(struct store *store, uint64_t ns, bool forced, struct err 
 	return 0;
 }
 
+/* The other node may have a file nevertheless, from a write that was never committed. */
+static bool is_unwritten(struct store *store, uint64_t ns)
+{
+	struct copy_status c;
+
+	return !store_copy_status(store, ns, &c) && !store_is_dropped(store, ns);
+}
+
 static void end_session(struct donor_session *s)
 {
 	page_view_close(&s->view);
@@ -85,8 +93,13 @@ static int open_copy(struct donor *d, struct service *svc, const json_t *request
 
 	if (group >= svc->groups_n || !ns)
 		return err_set(e, ERR_INVALID, "there is no such group or namespace");
-	if (executor_applied(svc->executors->of[group]) < min_index)
+	uint64_t applied = executor_applied(svc->executors->of[group]);
+	if (applied < min_index)
 		return behind(e);
+	if (is_unwritten(store_of(svc, (uint32_t)group), ns)) {
+		buf_printf(response, "{\"unwritten\":true,\"index\":%" PRIu64 "}", applied);
+		return 0;
+	}
 	if (check_copy(store_of(svc, (uint32_t)group), ns, forced, e))
 		return e->code;
 	if (only_probe) {

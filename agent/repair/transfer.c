@@ -159,6 +159,17 @@ static int check_space(const struct transfer *t, struct err *e)
 					      ((needed - free_bytes) >> 20) + 1);
 }
 
+static int fetched(struct transfer *t, struct err *e)
+{
+	int rc = disk_of(t)->sync(t->file, e);
+
+	disk_of(t)->close(t->file);
+	t->file = NULL;
+	t->state = TRANSFER_FETCHED;
+	t->context->wake(t->context->ctx);
+	return rc ? rc : 1;
+}
+
 static int opened(struct transfer *t, struct err *e)
 {
 	struct replacement *r = &t->install.replacement;
@@ -173,7 +184,10 @@ static int opened(struct transfer *t, struct err *e)
 	t->token = json_field_count(response, "token");
 	t->pages = (uint32_t)json_field_count(response, "pages");
 	r->index = json_field_count(response, "index");
+	r->is_empty = json_is_true(json_object_get(response, "unwritten"));
 	json_decref(response);
+	if (r->is_empty && r->index >= r->min_index)
+		return d->open(d->ctx, r->path, DISK_CREATE, &t->file, e) ? e->code : fetched(t, e);
 	if (page_bytes < PAGE_BYTES_MIN || page_bytes > PAGE_BYTES_MAX || !t->pages ||
 	    r->index < r->min_index)
 		return err_set(e, ERR_PROTOCOL, "the source's response is malformed");
@@ -231,11 +245,7 @@ static int receive(struct transfer *t, struct err *e)
 	if (t->written < t->pages)
 		return 1;
 	close_source(t);
-	rc = disk_of(t)->sync(t->file, e);
-	disk_of(t)->close(t->file);
-	t->file = NULL;
-	t->state = TRANSFER_FETCHED;
-	return rc ? rc : 1;
+	return fetched(t, e);
 }
 
 /* --- installing --- */

@@ -8,6 +8,7 @@
  *          which has the namespace's entries up to `index`, until REPAIR_IDLE_MS after the last
  * read. ERR_STALE: it has not reached min_index. ERR_CORRUPT: its copy is damaged, or nothing
  *          vouches for it; `forced` accepts one that only differs from the others.
+ *          -> {unwritten, index}: the namespace has no entries up to `index`, and so no file.
  *   read   {token, first, n}: pages, numbered from 1 -> their bytes
  *   close  {token} -> {}
  *

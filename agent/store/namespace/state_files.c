@@ -59,6 +59,17 @@ static void keep_old(struct store *s, uint64_t id, const char *dir)
 	}
 }
 
+static bool is_empty(const struct disk *d, const char *path)
+{
+	struct disk_file *f = NULL;
+	uint64_t bytes = 1;
+
+	if (d->open(d->ctx, path, DISK_READ, &f, NULL) == 0)
+		d->size(f, &bytes, NULL);
+	d->close(f);
+	return bytes == 0;
+}
+
 int files_replace(struct namespace *ns, const char *copy, const char *keep_dir, bool *ret_begun,
 		  struct err *e)
 {
@@ -67,7 +78,8 @@ int files_replace(struct namespace *ns, const char *copy, const char *keep_dir, 
 
 	namespace_path(s->dir, ns->id, path, STORE_PATH_MAX);
 	strcat(path, NEW_SUFFIX);
-	if (reseal_in_wal_mode(copy, s->disk, e) || s->disk->rename(s->disk->ctx, copy, path, e))
+	if ((!is_empty(s->disk, copy) && reseal_in_wal_mode(copy, s->disk, e)) ||
+	    s->disk->rename(s->disk->ctx, copy, path, e))
 		return e->code;
 	*ret_begun = true;
 	int code = s->disk->sync_dir(s->disk->ctx, s->dir, e);

@@ -44,6 +44,8 @@ static int check(struct store *s, const struct namespace *ns, const struct repla
 	pthread_mutex_lock(&s->lock);
 	if (!ns || ns->log_kept_for_repair != r->min_index || s->durable > r->index)
 		code = err_set(e, ERR_STALE, "the node's own copy has changed meanwhile");
+	else if (r->is_empty && (ns->durable || ns->committed))
+		code = err_set(e, ERR_NOT_FOUND, "the source has no copy");
 	else if (s->applied < r->index || s->unfinished)
 		code = err_set(e, ERR_BUSY, "the node's log has not reached the copy yet");
 	pthread_mutex_unlock(&s->lock);

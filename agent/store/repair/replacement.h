@@ -23,6 +23,7 @@ struct replacement {
 	char path[REPLACEMENT_PATH_MAX]; /* where the caller writes the new file */
 	/* Set by the caller: */
 	uint64_t index;	      /* the newest entry that the file may have */
+	bool is_empty;	      /* it has no bytes, since the namespace has no entries up to there */
 	const char *keep_dir; /* gets the old file and its WAL; NULL: they are deleted */
 };
 
