@@ -39,6 +39,8 @@ const struct condition_row condition_rows[CONDITIONS] = {
 				 SYMPTOM_NEVER, "NodeUnwell"},
 	[PROBLEM_DISK_FAILING] = {"disk_failing", PROBLEM_WARNS, "warning", 300, PER_NODE,
 				  SYMPTOM_NEVER, "NodeUnwell"},
+	[PROBLEM_DISK_TIGHT] = {"disk_nearly_full", PROBLEM_WARNS, "critical", 15, PER_NODE,
+				SYMPTOM_NEVER, "DiskNearlyFull"},
 	[PROBLEM_DISK_LOW] = {"disk_low", PROBLEM_NOTE, "warning", 60, PER_NODE, SYMPTOM_OF_NODE,
 			      "DiskFillsUp"},
 	[PROBLEM_CERTIFICATE] = {"certificate", PROBLEM_NOTE, "warning", 60, PER_CLUSTER,

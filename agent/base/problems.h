@@ -47,6 +47,7 @@ enum problem_kind {
 	PROBLEM_SUSPECT,      /* its data differs or is damaged, and no majority is intact */
 	PROBLEM_LOG_DAMAGED,  /* a segment of its log is damaged */
 	PROBLEM_DISK_FAILING, /* its files have needed repair repeatedly */
+	PROBLEM_DISK_TIGHT,   /* the reserve is in use: databases cannot grow */
 	PROBLEM_DISK_LOW,     /* disk space is running out */
 	PROBLEM_CERTIFICATE,  /* expires soon */
 	PROBLEM_VERSION,      /* nodes run different versions, as during an upgrade */

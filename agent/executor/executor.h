@@ -29,6 +29,7 @@
 #include "agent/executor/job.h"
 #include "agent/store/repair/replacement.h"
 #include "agent/store/snapshot/manifest.h"
+#include "agent/store/base/disk_budget.h"
 #include "common/config/conf.h"
 #include "common/hist.h"
 
@@ -54,6 +55,7 @@ struct executors {
 	struct identity *identity;
 	atomic_uint_fast64_t options_version; /* of namespace_list (executor_options.h) */
 	struct event_summary events;
+	struct disk_budget budget;
 	struct executor *of[CORE_GROUPS_MAX];
 	atomic_uint_fast64_t writes; /* writing requests executed as leader */
 	/* Called in an executor's strand; they only enqueue. applied: entries were applied. moved:

@@ -70,6 +70,9 @@ static uint64_t lazy_us(const struct executor *s, const struct store_pending *p)
 {
 	uint64_t us = p->urgent ? 0 : (uint64_t)s->all->conf->flush_ms * 1000;
 
+	/* Unflushed changes hold back the log and the WAL, and need space that is not counted. */
+	if (s->all->budget.scarce && us > DISK_BUDGET_STEP_MS * 1000)
+		return DISK_BUDGET_STEP_MS * 1000;
 	return p->heavy && us > HEAVY_US ? HEAVY_US : us;
 }
 

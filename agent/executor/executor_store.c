@@ -65,6 +65,9 @@ void executor_store_options(struct executor *s, struct store_options *ret_option
 		.vfs = all->env->vfs,
 		.first_schema = s->group == META_GROUP ? NAMESPACE_LIST_SCHEMA : NULL,
 		.first_schema_ns = META_NS,
+		/* Settings, accounts and DROP DATABASE must work on a nearly full disk. */
+		.budget = s->group == META_GROUP ? NULL : &all->budget,
+		.node_name = conf->name,
 		.cache_kib = conf->cache_kib,
 		.statements_max = conf->statements,
 		.sessions_max = conf->sessions,

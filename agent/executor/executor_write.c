@@ -3,6 +3,7 @@
 #include "agent/members/features.h"
 #include "agent/base/fatal.h"
 #include "agent/members/namespace_list.h"
+#include "agent/store/run/budget.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
@@ -16,9 +17,6 @@
 #define BATCH_MAX 512
 #define GATHER_US 1000
 #define HOT_ENTRIES 4 /* count as one of batches_inflight */
-
-/* Arguments: the node's name and its data directory. */
-#define DISK_FULL_TEXT "the disk of node %s is full: free some space in %s and writes will resume"
 
 static size_t batch_max(const struct executor *s)
 {
@@ -70,6 +68,9 @@ static uint64_t begins_us(const struct executor *s, size_t *ret_lacks)
 {
 	size_t enough = 0;
 
+	*ret_lacks = 0;
+	if (s->space_wait_us && clock_mono_us() < s->space_wait_us)
+		return s->space_wait_us;
 	for (const struct batch *b = s->inflight; b; b = b->next)
 		enough += b->writes.n;
 	if (enough > batch_max(s))
@@ -346,6 +347,9 @@ static void execute(struct executor *s, struct job_list *jobs)
 	job_list_init(&later);
 	for (size_t i = 0; i < n; i++) {
 		s->want_flush |= list[i]->request.needs_flush;
+		if (list[i]->request.awaits_space)
+			s->space_wait_us = clock_mono_us() + BUDGET_WAIT_MS * 1000;
+		list[i]->request.awaits_space = false;
 		/* It leaves the executor, and others must not queue behind it meanwhile. */
 		if (list[i]->request.change == CHANGE_TO_PREPARE)
 			store_wait_end(s->store, &list[i]->request);

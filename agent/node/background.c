@@ -42,7 +42,7 @@ struct background {
 	bool stop;
 	uint64_t writes, reads; /* counts in the last round */
 	uint64_t last_us;	/* time of the last round */
-	uint64_t checkpoint_us;
+	uint64_t checkpoint_us, return_us;
 	atomic_bool wanted; /* a checkpoint is requested */
 	uint64_t checkpoint_ms, restart_bytes;
 	struct analyze analyze;
@@ -78,13 +78,15 @@ static bool checkpoint_due(struct background *b, uint64_t now_us)
 
 static void checkpoint_all(struct background *b)
 {
+	uint64_t restart_bytes =
+		b->node->executors.budget.scarce ? STORE_TRUNCATE_WALS : b->restart_bytes;
 	static struct log_limit limit;
 	uint64_t left_out;
 	struct err e;
 
 	for (uint32_t g = 0; g < b->node->service.groups_n; g++) {
-		int rc = store_checkpoint(executor_store(b->node->executors.of[g]),
-					  b->restart_bytes, &e);
+		int rc = store_checkpoint(executor_store(b->node->executors.of[g]), restart_bytes,
+					  &e);
 		/* After a failed write or sync, the kernel may have dropped the unwritten pages,
 		 * and the next sync would wrongly succeed. */
 		if (rc == ERR_IO || rc == ERR_CORRUPT)
@@ -124,6 +126,22 @@ void background_checkpoint(struct background *b)
 	atomic_store(&b->wanted, true);
 }
 
+/* While disk space is scarce. A reader that holds a WAL makes a checkpoint delay the clients, so
+ * the pause grows with the time that it takes. Returns when to call it again. */
+static uint64_t return_space(struct background *b)
+{
+	uint64_t began_us = clock_mono_us();
+
+	if (began_us < b->return_us)
+		return b->return_us;
+	checkpoint_all(b);
+	compact(&b->node->service);
+	uint64_t now_us = clock_mono_us(), pause_us = 3 * (now_us - began_us);
+	b->return_us =
+		now_us + DISK_BUDGET_STEP_MS * 1000 + (pause_us < ROUND_US ? pause_us : ROUND_US);
+	return b->return_us;
+}
+
 /* When the members' matters are looked at again: with each round, or before. */
 static uint64_t soon(const struct background *b, uint64_t begun_us, uint64_t now_us,
 		     uint64_t round_us)
@@ -157,6 +175,8 @@ static void *run(void *arg)
 		}
 		registration_step(b->node->registration, clock_mono_ms());
 		next_us = soon(b, begun_us, clock_mono_us(), round_us);
+		uint64_t return_us = b->node->executors.budget.scarce ? return_space(b) : next_us;
+		next_us = return_us < next_us ? return_us : next_us;
 		uint64_t now_us = clock_mono_us();
 		for (uint32_t g = 0; g < b->node->service.groups_n; g++)
 			if (store_write_out(executor_store(b->node->executors.of[g])))

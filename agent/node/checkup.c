@@ -71,6 +71,8 @@ static void look_at_room(struct checkup *c)
 	uint64_t full_s = disk_trend_update(&c->trend, clock_mono_ms(), bytes);
 
 	atomic_store(&svc->disk_full_s, full_s);
+	if (!wal_disk_tight(svc->wal) || !wal_takes(svc->wal))
+		problem_gone(svc->problems, PROBLEM_DISK_TIGHT, 0);
 	/* Not by `bytes`: that could report a full disk before the node rejects writes. */
 	if (!wal_takes(svc->wal)) {
 		problem_found(
@@ -84,6 +86,17 @@ static void look_at_room(struct checkup *c)
 		return;
 	}
 	problem_gone(svc->problems, PROBLEM_DISK_FULL, 0);
+	if (wal_disk_tight(svc->wal)) {
+		problem_found(
+			svc->problems, PROBLEM_DISK_TIGHT, 0, 0,
+			"free some space, enlarge the disk, or remove data with DELETE, DROP or "
+			"TRUNCATE and then run VACUUM or OPTIMIZE TABLE",
+			"the disk of %s is nearly full (%llu MiB left, with the reserve): this "
+			"node refuses writes that would enlarge a database",
+			svc->conf->data, (unsigned long long)(bytes >> 20));
+		problem_gone(svc->problems, PROBLEM_DISK_LOW, 0);
+		return;
+	}
 	if (bytes < little_room(svc->conf))
 		problem_found(svc->problems, PROBLEM_DISK_LOW, 0, 0,
 			      "free some space or enlarge the disk",

@@ -124,6 +124,35 @@ static void add_damaged(struct service *svc, uint64_t *beyond)
 	}
 }
 
+/* On a leader, the last entry that all members have. A snapshot needs space on both sides. */
+static uint64_t replicated_index(struct service *svc, uint32_t group)
+{
+	uint64_t index = UINT64_MAX;
+	struct core_view v;
+
+	service_view(svc, group, &v);
+	for (unsigned i = 0; v.role == RAFT_LEADER && i < v.members_n; i++)
+		if (v.members[i] != svc->conf->id && v.match[i] < index)
+			index = v.match[i];
+	return index;
+}
+
+/* Raises each group's index to the end of the full segments, as far as nobody needs them. */
+static void add_unneeded(struct service *svc, uint64_t *beyond)
+{
+	uint64_t full[WAL_GROUPS_MAX];
+
+	wal_beyond(svc->wal, 0, full);
+	for (uint32_t g = 0; g < svc->groups_n; g++) {
+		uint64_t shipped = shipped_index(svc, g), replicated = replicated_index(svc, g);
+		uint64_t unneeded = shipped < replicated ? shipped : replicated;
+		if (unneeded > full[g])
+			unneeded = full[g];
+		if (unneeded > beyond[g])
+			beyond[g] = unneeded;
+	}
+}
+
 bool compact(struct service *svc)
 {
 	uint64_t beyond[WAL_GROUPS_MAX], wanted;
@@ -131,6 +160,8 @@ bool compact(struct service *svc)
 
 	find_excess(svc, beyond);
 	add_damaged(svc, beyond);
+	if (svc->executors->budget.scarce)
+		add_unneeded(svc, beyond);
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
 		uint64_t cut = cut_of(svc, g, beyond[g], &wanted);
 		if (cut > 0 && svc->replica)

@@ -33,7 +33,7 @@ static bool strikes(enum fault_kind kind, int64_t *ret_amount)
 	return faults_any(f) && faults_strikes(f, kind, clock_mono_ms(), ret_amount);
 }
 
-static bool is_full(void)
+bool disk_faults_full(void)
 {
 	return strikes(FAULT_DISK_FULL, NULL);
 }
@@ -78,7 +78,7 @@ const char *disk_faults_vfs(void)
 	static const struct store_vfs_faults faults = {hang, may_lose_writes, loses_write};
 
 	store_vfs_inject(&faults);
-	return store_vfs(is_full);
+	return store_vfs(disk_faults_full);
 }
 
 static void begin(uint64_t bytes)
@@ -97,7 +97,7 @@ static int faulty_open(void *ctx, const char *path, enum disk_mode mode,
 		       struct disk_file **ret_file, struct err *e)
 {
 	begin(0);
-	if (mode == DISK_CREATE && is_full())
+	if (mode == DISK_CREATE && disk_faults_full())
 		return end(full(e));
 	return end(disk_real()->open(ctx, path, mode, ret_file, e));
 }
@@ -120,7 +120,7 @@ static int faulty_pwritev(struct disk_file *f, const struct iovec *iov, int iov_
 	begin(bytes);
 	stall(FAULT_DISK_SLOW);
 	if (faults_any(atomic_load_explicit(&filter, memory_order_acquire)) &&
-	    disk_real()->size(f, &size, NULL) == 0 && offset + bytes > size && is_full())
+	    disk_real()->size(f, &size, NULL) == 0 && offset + bytes > size && disk_faults_full())
 		return end(full(e));
 	return end(disk_real()->pwritev(f, iov, iov_n, offset, e));
 }

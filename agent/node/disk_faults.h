@@ -21,6 +21,7 @@
 #include "common/disk.h"
 
 const struct disk *disk_with_faults(void);
+bool disk_faults_full(void);
 /* Registers the VFS of agent/store/sqlite/vfs.h with these faults, and returns as store_vfs. */
 const char *disk_faults_vfs(void);
 /* The monotonic time at which a sync whose wait was measured last ended. */

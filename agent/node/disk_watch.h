@@ -1,17 +1,29 @@
-/* Watches the disk that the data are on, so that a full disk does not end the agent.
+/* Watches the disk that the data are on, so that a full disk neither ends the agent nor needs a
+ * larger one to recover from.
  *
- * A node needs some space even if it accepts no writes: to apply entries of other leaders, and for
- * SQLite to read at all (the index of its WAL grows, and is rebuilt at each start). So it stops a
- * little before the disk is full: with less than DISK_LOW_BYTES left it refuses writes and hands
- * over leadership, and resumes by itself when there is space again.
+ * Usable space is what is free, less DISK_LOW_BYTES, the log's next segment, and what checkpoints
+ * may add to the database files. As it shrinks, the node goes through these states:
  *
- * The disk may fill up quickly, or because of other programs. So the file `ballast` in the data
- * directory reserves DISK_BALLAST_BYTES for one more start: an agent that finds its disk full
- * removes the file, and can then serve reads. It is made again when there is space.
+ *   scarce  It removes the log that nobody needs (compact.h), commits and checkpoints often, and
+ *           truncates SQLite's WALs (background.h). Clients notice only the lower speed.
+ *   tight   That was not enough. It deletes the file `reserve`, whose space then serves the log and
+ *           the WALs of writes that enlarge no database (agent/store/run/budget.h). The state ends
+ *           when the file can be made again without making space scarce, so it also outlasts a
+ * restart. low     Less than DISK_LOW_BYTES are free all the same. It refuses all writes. The rest
+ * is needed to apply entries of other leaders, and for SQLite to read at all (the index of its WAL
+ * grows, and is rebuilt at each start).
  *
- * If SQLite or the log hits a full disk nevertheless, no harm is done: store.h, wal.h.
+ * A follower applies whatever is committed. So a node with enough space also refuses growth if
+ * every majority includes a tight voter, which would otherwise lose its reserve to it.
  *
- * Threads: one of its own from disk_watch_run on, which checks once a second.
+ * The file `ballast` keeps DISK_BALLAST_BYTES for one more start: an agent that finds its disk full
+ * even without the reserve deletes it, and can then serve reads. It is made again when there is
+ * space.
+ *
+ * The fault disk-full leads straight to `low`, and removes nothing. If SQLite or the log hits a
+ * full disk, no harm is done: store.h, wal.h.
+ *
+ * Threads: one of its own from disk_watch_run on.
  */
 #ifndef DROVER_AGENT_NODE_DISK_WATCH_H
 #define DROVER_AGENT_NODE_DISK_WATCH_H
@@ -26,6 +38,7 @@ struct service;
 /* Call it at the start, when this process has locked the data directory, before anything is
  * written. */
 void disk_watch_begin(const struct agent_conf *conf);
+/* Has measured once when it returns. */
 int disk_watch_run(struct service *svc, struct err *e);
 
 #endif

@@ -25,7 +25,7 @@ struct round {
 	size_t n;
 };
 
-static int round_begin(struct store *s, struct round *ret_round, struct err *e)
+static int round_begin(struct store *s, bool truncates, struct round *ret_round, struct err *e)
 {
 	struct round r = {0};
 
@@ -41,7 +41,8 @@ static int round_begin(struct store *s, struct round *ret_round, struct err *e)
 			r.safe = ns->log_kept;
 		if (ns->log_kept_for_repair < r.safe)
 			r.safe = ns->log_kept_for_repair;
-		if (!ns->dropped && !ns->copy.stopped && ns->flushes > ns->synced) {
+		bool is_long = truncates && ns->has_file && !ns->wal_is_empty;
+		if (!ns->dropped && !ns->copy.stopped && (ns->flushes > ns->synced || is_long)) {
 			r.changed[r.n] = ns;
 			r.commits[r.n++] = (struct commits){ns->flushes, ns->committed};
 		}
@@ -183,39 +184,50 @@ static int on_busy(void *ctx, int waited_ms)
 /* The WAL has grown long: holds the writer between two transactions, empties the WAL and restarts
  * it. If readers stay too long that is not an error; it is tried again when the WAL has grown
  * more. */
-static int reset_wal(struct namespace *ns, struct connection *c, int frames, struct err *e)
+static int reset_wal(struct namespace *ns, struct connection *c, int *frames, int mode,
+		     struct err *e)
 {
-	int moved = 0, code = catch_up(c, frames, e);
+	int left = 0, moved = 0, code = catch_up(c, *frames, e);
 	bool calm = !code && calm_down(ns);
 
-	ns->reset_frames = frames + frames / 4;
+	ns->reset_frames = *frames + *frames / 4;
 	if (!calm || !close_gate(ns)) {
 		set_calm(ns, false);
 		return code;
 	}
 	MARK(checkpoint_starts_the_wal_over);
 	sqlite3_busy_handler(c->db, on_busy, ns);
-	int rc = sqlite3_wal_checkpoint_v2(c->db, "main", SQLITE_CHECKPOINT_RESTART, &frames,
-					   &moved);
+	int rc = sqlite3_wal_checkpoint_v2(c->db, "main", mode, &left, &moved);
 	code = rc == SQLITE_OK || rc == SQLITE_BUSY ? 0 : checkpoint_failed(c, e);
 	if (rc == SQLITE_OK)
 		ns->reset_frames = 0;
+	if (rc == SQLITE_OK && mode == SQLITE_CHECKPOINT_TRUNCATE)
+		*frames = 0;
 	open_gate(ns);
 	set_calm(ns, false);
 	return code;
 }
 
-static void note_sizes(struct namespace *ns, struct connection *c, int frames)
+static sqlite3_int64 file_bytes(struct connection *c, int which)
 {
 	sqlite3_file *file = NULL;
 	sqlite3_int64 size = 0;
 
-	sqlite3_file_control(c->db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+	sqlite3_file_control(c->db, "main", which, &file);
 	if (file && file->pMethods)
 		file->pMethods->xFileSize(file, &size);
+	return size;
+}
+
+static void note_sizes(struct namespace *ns, struct connection *c, int frames)
+{
+	sqlite3_int64 size = file_bytes(c, SQLITE_FCNTL_FILE_POINTER);
+	bool wal_is_empty = file_bytes(c, SQLITE_FCNTL_JOURNAL_POINTER) == 0;
+
 	pthread_mutex_lock(&ns->store->lock);
 	if (!ns->dropped) {
 		ns->data_bytes = (uint64_t)size;
+		ns->wal_is_empty = wal_is_empty;
 		if (frames >= 0)
 			ns->wal_bytes = (uint64_t)frames * FRAME_BYTES;
 	}
@@ -252,10 +264,12 @@ static int checkpoint_one(struct store *s, struct namespace *ns, uint64_t flushe
 		MARK(checkpoint_kept_back_by_readers);
 		code = sync_wal(&c, e);
 	}
-	if ((uint64_t)frames * FRAME_BYTES < restart_bytes)
+	if (!code && restart_bytes == STORE_TRUNCATE_WALS)
+		code = reset_wal(ns, &c, &frames, SQLITE_CHECKPOINT_TRUNCATE, e);
+	else if ((uint64_t)frames * FRAME_BYTES < restart_bytes)
 		ns->reset_frames = 0; /* the WAL has restarted */
 	else if (!code && frames >= ns->reset_frames)
-		code = reset_wal(ns, &c, frames, e);
+		code = reset_wal(ns, &c, &frames, SQLITE_CHECKPOINT_RESTART, e);
 	if (!code) {
 		note_sizes(ns, &c, frames);
 		pthread_mutex_lock(&s->lock);
@@ -293,7 +307,7 @@ static void note_durable(struct store *s, const struct round *r)
 static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 {
 	struct round r = {0};
-	int code = round_begin(s, &r, e);
+	int code = round_begin(s, restart_bytes == STORE_TRUNCATE_WALS, &r, e);
 
 	if (code)
 		return code;

@@ -7,6 +7,7 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/online/request.h"
 #include "agent/store/rows/large_write.h"
+#include "agent/store/run/budget.h"
 #include "agent/store/run/retry.h"
 #include "agent/store/run/run.h"
 #include "agent/store/transaction/aside.h"
@@ -52,7 +53,8 @@ int execute_conclude(struct batch *b, struct run *run, struct err *e)
 	if (!buf_ok(&b->answer))
 		return err_set(e, ERR_NOMEM, "no memory for a response");
 	capture_end(&ns->capture, buf_slice(&b->answer));
-	return capture_check(&ns->capture, e);
+	code = capture_check(&ns->capture, e);
+	return code ? code : budget_admit(run, e);
 }
 
 /* Neither executed before nor fenced. */
@@ -252,11 +254,8 @@ static int undo_request(struct batch *b, struct run *run, struct err *e)
 		aside_want(r, false);
 		return 0;
 	}
-	/* SQLite also returns SQLITE_FULL when a table has no rowid left. If the rest of the
-	 * transaction could be kept, only this request is affected; if the disk is really full, the
-	 * next commit fails at the latest. */
 	if (!code && r->status == ERR_DISK_FULL)
-		r->status = r->err.code = ERR_SQL;
+		budget_explain(ns, r);
 	if (!code && r->err.detail.reason == REASON_DAMAGED && r->status &&
 	    ns->store->node.damaged) {
 		store_note_error(ns->store, ns->id, &r->err); /* the other requests go on */

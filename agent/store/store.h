@@ -138,6 +138,7 @@ void store_pending(struct store *s, struct store_pending *ret_pending);
  * at most about half a second, if it wants to begin its next transaction in that namespace. ERR_IO:
  * a write or sync failed. The process must end, because a later sync may report success for lost
  * data. After other errors the next round tries again. */
+#define STORE_TRUNCATE_WALS 0 /* as restart_bytes: also returns every WAL's space */
 int store_checkpoint(struct store *s, uint64_t restart_bytes, struct err *e);
 /* Asks the system to start writing what the next checkpoint will sync. Otherwise all of it would go
  * to the disk at once and delay every sync of the log. Call it often if the files are real ones.

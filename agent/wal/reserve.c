@@ -243,7 +243,8 @@ static int let_go(struct wal *w, const struct segment *s, struct err *e)
 	wal_path(w, WAL_SPARE_TEMP_NAME, temp);
 	wal_lock(w);
 	/* The temporary name must not be in use for another spare. */
-	bool keep = !w->recycled && !w->reserving && s->bytes == w->segment_bytes;
+	bool keep =
+		!w->recycled && !w->reserving && s->bytes == w->segment_bytes && !wal_disk_tight(w);
 	w->reserving |= keep;
 	wal_unlock(w);
 	if (!keep)

@@ -311,6 +311,9 @@ static bool after_answer(struct caller *k, const struct sql_answer *a, enum next
 	case ERR_STALE:
 	case ERR_DISK_FULL:
 	case ERR_UNREACHABLE:
+		/* The refusal has ended the transaction, so a repeat would only hide the cause. */
+		if (a->status == ERR_DISK_FULL && k->step == SQL_STEP_COMMIT)
+			return false;
 		if ((a->status == ERR_DISK_FULL || a->status == ERR_STALE) && stays_full(k))
 			return false;
 		note(k, a->status, a->message);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define DETAIL_BYTES_MAX 2048
-#define KINDS_MAX 4
+#define KINDS_MAX 5
 
 static const struct {
 	const char *id, *requirement;
@@ -31,7 +31,7 @@ static const struct {
 	{"disk",
 	 "no disk is slow or running out of space",
 	 checks_disk,
-	 {"disk_full", "disk_hung", "disk_low", "disk_slow"}},
+	 {"disk_full", "disk_hung", "disk_nearly_full", "disk_low", "disk_slow"}},
 	{"versions",
 	 "all nodes have the same drover and SQLite",
 	 checks_versions,

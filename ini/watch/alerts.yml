@@ -59,6 +59,17 @@ groups:
             when space is freed.
           command: drover shell NODE -- df -h .
 
+      - alert: DroverDiskNearlyFull
+        expr: drover_problems{job="drover", kind="disk_nearly_full"} > 0
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of {{ $labels.instance }} is nearly full
+          description: >-
+            The node is using its reserve, and refuses writes that would enlarge a database. Reads,
+            DELETE, DROP and TRUNCATE still work.
+          command: drover status
+
       - alert: DroverDataDiverged
         expr: >-
           count by (job) (drover_databases_damaged{job="drover"} > 0)
@@ -95,7 +106,7 @@ groups:
           command: drover status
 
       - alert: DroverNodeUnwell
-        expr: sum by (job, instance, kind) (drover_problems{job="drover", grade="warns"}) > 0
+        expr: sum by (job, instance, kind) (drover_problems{job="drover", grade="warns", kind!~"disk_nearly_full"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A full disk: the node refuses writes, stays up for reads, and goes on when there is space.
+# A full disk without a reserve: the node refuses writes, stays up for reads, and goes on when there is space.
 # Needs: curl
 # shellcheck source=tests/e2e/lib.sh
 
@@ -19,8 +19,8 @@ small_disk() { # NODE MIB
 	cp -a "$WORK/data$1/." "$data/"
 }
 fill() { # NODE
-	dd if=/dev/zero of="$C/node$1/data/filler" bs=64k status=none 2>/dev/null
-	dd if=/dev/zero of="$C/node$1/data/filler2" bs=1k status=none 2>/dev/null
+	dd if=/dev/zero of="$C/node$1/data/filler" oflag=append conv=notrunc bs=64k status=none 2>/dev/null
+	dd if=/dev/zero of="$C/node$1/data/filler2" oflag=append conv=notrunc bs=1k status=none 2>/dev/null
 	:
 }
 unfill() { # NODE
@@ -111,6 +111,10 @@ extend_followers() {
 	done
 }
 refused() {
+	local n
+	for n in 1 2 3; do
+		fill "$n" # again, since the nodes return their logs and WALs
+	done
 	run big "$next"
 	next=$((next + 20))
 	[ "$code" != 4 ] || extend_followers

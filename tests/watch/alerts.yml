@@ -93,10 +93,12 @@ tests:
       - {series: 'drover_disk_free_bytes{job="drover",instance="b"}', values: '9e8x900'}
       - {series: 'drover_disk_size_bytes{job="drover",instance="b"}', values: '1e10x900'}
       - {series: 'drover_problems{job="drover",instance="b",kind="disk_full",grade="stops"}', values: '0x60 1x900'}
+      - {series: 'drover_problems{job="drover",instance="b",kind="disk_nearly_full",grade="warns"}', values: '1x60 0x900'}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 40m
         exp_samples:
+          - {labels: '{alertname="DroverDiskNearlyFull", instance="b"}', value: 1}
           - {labels: '{alertname="DroverDiskFillsUp", instance="a"}', value: 1}
           - {labels: '{alertname="DroverDiskFillsUp", instance="b"}', value: 1}
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})

@@ -80,6 +80,16 @@ static unsigned count_problems(const json_t *problems, enum problem_grade grade)
 	return n;
 }
 
+static bool has_problem(const json_t *problems, enum problem_kind kind)
+{
+	for (size_t i = 0; i < json_array_size(problems); i++) {
+		const char *its = json_field_text(json_array_get(problems, i), "kind");
+		if (strcmp(its, problem_kind_name(kind)) == 0)
+			return true;
+	}
+	return false;
+}
+
 void neighbour_read(const json_t *status, struct neighbour *nb)
 {
 	const json_t *problems = json_object_get(status, "problems");
@@ -90,6 +100,9 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 
 	nb->stops = count_problems(problems, PROBLEM_STOPS);
 	nb->warns = count_problems(problems, PROBLEM_WARNS);
+	nb->disk_tight = has_problem(problems, PROBLEM_DISK_TIGHT);
+	nb->disk_free_bytes = (uint64_t)json_integer_value(
+		json_object_get(json_object_get(status, "disk"), "free_bytes"));
 	nb->writes_per_s = json_number_value(json_object_get(status, "writes_per_s"));
 	nb->reads_per_s = json_number_value(json_object_get(status, "reads_per_s"));
 	nb->lag_entries = 0;

@@ -40,6 +40,8 @@ struct neighbour {
 	uint64_t unsure_us;
 	/* Number of problems that stop it, and of those that degrade the cluster. */
 	unsigned stops, warns;
+	bool disk_tight; /* agent/node/disk_watch.h */
+	uint64_t disk_free_bytes;
 	/* If it belongs to another cluster: its incarnation id, and the only field besides `id`. */
 	uint64_t foreign;
 	uint32_t replicas[CONF_NODES_MAX]; /* the ids of those that follow it, then zeros */

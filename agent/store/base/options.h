@@ -8,6 +8,7 @@
 
 #include <stdatomic.h>
 
+struct disk_budget;
 struct store;
 
 /* Node callbacks for work that runs alongside the writer (online/online.h). Any thread. */
@@ -33,6 +34,8 @@ struct store_options {
 				     created: the same on every node, part of the state before entry
 				     1 */
 	uint64_t first_schema_ns;
+	const struct disk_budget *budget; /* NULL: writes are not checked against the free space */
+	const char *node_name;		  /* for its errors */
 	uint32_t cache_kib;	   /* page cache of a writer connection; grows only as used */
 	uint32_t statements_max;   /* prepared statements kept per connection */
 	uint32_t sessions_max;	   /* clients remembered per namespace */

@@ -65,6 +65,9 @@ struct store_request {
 	/* How long it took to apply a large transaction's writes again; 0: that was not needed. */
 	uint64_t resumed_us;
 	bool needs_flush; /* with ERR_BUSY: call store_flush() before the next try */
+	/* run/budget.h. The caller resets the first, which comes with ERR_BUSY. */
+	bool awaits_space, lacks_space;
+	unsigned space_waits;
 	/* Out: the request takes too long to let others wait. If `aside` is set, call
 	 * store_aside_run(), else store_transaction_read(). If it shared a read transaction with
 	 * others (reader.h), run them again, the first of them alone. */

@@ -1,5 +1,6 @@
 #include "agent/store/online/compact.h"
 
+#include "agent/store/base/disk_budget.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/rows/digest.h"
 #include "agent/store/snapshot/snapshot.h"
@@ -312,21 +313,26 @@ static int hand_over(struct copy *c, struct err *e)
 	return code ? code : worker_stopped(e);
 }
 
+/* A copy's pages are not quite full, which the estimate leaves out. */
 int compact_check_space(struct worker *w, uint64_t used_bytes, struct err *e)
 {
+	const struct disk_budget *b = w->ns->store->o.budget;
 	char dir[STORE_PATH_MAX];
 
 	if (store_dir(w->ns->store, dir, sizeof dir, e))
 		return e->code;
-	uint64_t free_bytes = disk_space(w->ns->store->disk, dir);
-	if (free_bytes < used_bytes + WORKER_SPARE_BYTES)
-		return err_set(
-			e, ERR_LIMIT,
-			"rewriting the database needs %llu MiB of free disk space, and there "
-			"are %llu MiB; free some, and run VACUUM or OPTIMIZE TABLE",
-			(unsigned long long)(used_bytes + WORKER_SPARE_BYTES) >> 20,
-			(unsigned long long)free_bytes >> 20);
-	return 0;
+	uint64_t spare_bytes = b && b->measured ? (uint64_t)b->spare_bytes : WORKER_SPARE_BYTES;
+	uint64_t bytes = used_bytes + used_bytes / 8 + spare_bytes;
+	unsigned long long need_mib = (bytes >> 20) + 1,
+			   free_mib = disk_space(w->ns->store->disk, dir) >> 20;
+
+	if (free_mib >= need_mib)
+		return 0;
+	return err_set(
+		e, ERR_LIMIT,
+		"rewriting the database needs %llu MiB of free disk space, and there are "
+		"%llu MiB; free %llu MiB or delete more rows, and run VACUUM or OPTIMIZE TABLE",
+		need_mib, free_mib, need_mib - free_mib);
 }
 
 static int run(struct copy *c, struct err *e)

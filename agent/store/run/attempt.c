@@ -1,6 +1,7 @@
 #include "agent/store/run/attempt.h"
 
 #include "agent/store/namespace/state.h"
+#include "agent/store/run/budget.h"
 
 struct run attempt_of(struct namespace *ns, struct store_request *r)
 {
@@ -46,6 +47,11 @@ int attempt_undo(struct run *run, struct slice payload, struct err *e)
 	ns->capture.shifted = false;
 	capture_cut(&ns->capture, run->start);
 	sequences_forget(&ns->sequences);
+	if (ns->in_transaction && !sqlite3_get_autocommit(ns->connection.db) &&
+	    budget_wants_rollback(ns) && namespace_run(ns, SQL_ROLLBACK, e)) {
+		ns->broken = true;
+		return e->code;
+	}
 	if (ns->in_transaction && sqlite3_get_autocommit(ns->connection.db)) {
 		code = namespace_replay(ns, payload, e);
 		if (!code)

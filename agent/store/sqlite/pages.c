@@ -49,6 +49,7 @@ struct cache {
 };
 
 static _Thread_local unsigned override_kib;
+static _Thread_local size_t pinned_seen; /* by on_count() */
 
 void pages_override_size(unsigned size_kib)
 {
@@ -312,7 +313,20 @@ static void on_size(sqlite3_pcache *cache, int max)
 
 static int on_count(sqlite3_pcache *cache)
 {
-	return (int)((struct cache *)cache)->used;
+	const struct cache *c = (struct cache *)cache;
+
+	pinned_seen += c->used - c->unpinned;
+	return (int)c->used;
+}
+
+/* SQLite does not say which caches are a connection's, but asks each for its size. */
+size_t pages_pinned(sqlite3 *db)
+{
+	int bytes, most;
+
+	pinned_seen = 0;
+	sqlite3_db_status(db, SQLITE_DBSTATUS_CACHE_USED, &bytes, &most, 0);
+	return pinned_seen;
 }
 
 /* Frees the spare pages that are in no block. */

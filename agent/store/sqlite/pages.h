@@ -17,11 +17,15 @@
 #define DROVER_AGENT_STORE_SQLITE_PAGES_H
 
 #include <sqlite3.h>
+#include <stddef.h>
 
 /* For SQLITE_CONFIG_PCACHE2. */
 const sqlite3_pcache_methods2 *pages_methods(void);
 /* Until it is called with 0, a cache that this thread resizes gets this size instead of SQLite's.
  */
 void pages_override_size(unsigned size_kib);
+/* The pages that the connection's caches cannot evict. Between statements, these are the changed
+ * pages that SQLite has not written yet. */
+size_t pages_pinned(sqlite3 *db);
 
 #endif

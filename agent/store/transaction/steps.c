@@ -3,6 +3,7 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/rows/large_write.h"
 #include "agent/store/run/attempt.h"
+#include "agent/store/run/budget.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/early.h"
@@ -388,6 +389,8 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	bool full = code == ERR_LIMIT && ns->capture.failed == code;
 	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	if (!code)
+		code = r->status = budget_admit_step(&run, &r->err);
+	if (!code)
 		code = r->status = settle(t, &run, &suspects, &r->err);
 	if (!code)
 		code = r->status = take_locks(t, &run, guards_n, &r->err);
@@ -470,7 +473,7 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 		early_hold(t, r);
 		t->answered |= r->status == 0;
 		if (!code && r->status == ERR_DISK_FULL)
-			r->status = r->err.code = ERR_SQL;
+			budget_explain(ns, r);
 		if (!code &&
 		    (r->status == ERR_CONFLICT || r->status == ERR_IO || r->status == ERR_CORRUPT))
 			code = steps_abort(t, r, e);
