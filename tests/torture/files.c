@@ -2,8 +2,10 @@
 
 #include "agent/members/namespace_list.h"
 #include "agent/raft/raft.h"
+#include "agent/store/repair/file_scrub.h"
 #include "agent/store/run/reader.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/layer.h"
 #include "agent/store/store.h"
 #include "agent/wal/wal.h"
 #include "common/proto/record.h"
@@ -40,6 +42,7 @@ struct look {
 	uint64_t last; /* last entry of the log */
 	char dir[PATH_MAX];
 	char replay_dir[PATH_MAX];
+	char opened_dir[PATH_MAX];
 	struct store *replay;
 	uint64_t replayed;
 	struct reader *reader;
@@ -172,28 +175,11 @@ static int look_at_files(struct look *l, struct err *e)
 	return rc;
 }
 
-/* Returns the index up to which the group's metadata promises durable data. */
-static int look_at_marks(struct look *l, uint64_t *ret_durable, struct err *e)
-{
-	struct store_options o = {.dir = l->dir,
-				  .group = l->group,
-				  .cache_kib = 1024,
-				  .statements_max = 16,
-				  .sessions_max = SESSIONS_MAX};
-	struct store *s;
-	int rc = store_open(&s, &o, e);
-
-	if (rc)
-		return rc;
-	*ret_durable = store_replay_from(s) - 1;
-	store_free(s);
-	return 0;
-}
-
-static int open_replay(struct look *l, struct err *e)
+/* Without `checksums` it would renew them, and so hide a wrong one. */
+static int open_store(struct look *l, const char *dir, struct store **ret_store, struct err *e)
 {
 	struct store_options o = {
-		.dir = l->replay_dir,
+		.dir = dir,
 		.group = l->group,
 		.first_schema = l->group == META_GROUP ? NAMESPACE_LIST_SCHEMA : NULL,
 		.first_schema_ns = META_NS,
@@ -203,11 +189,55 @@ static int open_replay(struct look *l, struct err *e)
 		.rows_max = 100000,
 		.answer_bytes_max = 32u << 20,
 		.entry_bytes_max = WAL_ENTRY_BYTES_MAX,
+		.checksums = true,
 	};
 
+	return store_open(ret_store, &o, e);
+}
+
+static int scrub(struct store *s, uint64_t ns, struct err *e)
+{
+	struct file_scrub f;
+	uint64_t bytes = 0;
+	int rc = file_scrub_begin(&f, s, ns, e);
+
+	if (rc)
+		return rc;
+	do
+		rc = file_scrub_step(&f, BYTES_AT_ONCE, &bytes, e);
+	while (rc == 1);
+	file_scrub_end(&f);
+	return rc;
+}
+
+/* Also returns the index up to which the group's metadata promises durable data. */
+static int look_for_damage(struct look *l, struct files_seen *seen, uint64_t *ret_durable,
+			   struct err *e)
+{
+	struct store *s = NULL;
+	uint64_t held;
+
+	if (access(l->dir, F_OK))
+		return 0;
+	if (copy_dir(l->dir, l->opened_dir, e) || open_store(l, l->opened_dir, &s, e))
+		return e->code;
+	*ret_durable = store_replay_from(s) - 1;
+	int rc = store_held(s, &held, e);
+	for (struct copy_status c = {0}; !rc && store_next_copy(s, &c);) {
+		rc = c.damage.kind ? err_set(e, ERR_CORRUPT, "%s: the node has reported damage: %s",
+					     l->dir, c.damage.text)
+				   : scrub(s, c.ns, e);
+		seen->with_checksums += l->group != META_GROUP && !c.lacks_checksums;
+	}
+	store_free(s);
+	return rc;
+}
+
+static int open_replay(struct look *l, struct err *e)
+{
 	if (mkdir(l->replay_dir, 0700))
 		return err_sys(e, ERR_IO, errno, "%s", l->replay_dir);
-	return store_open(&l->replay, &o, e);
+	return open_store(l, l->replay_dir, &l->replay, e);
 }
 
 static int replay_entry(struct look *l, const struct wal_entry *entry, struct err *e)
@@ -286,9 +316,9 @@ static int look_at_group(struct look *l, struct files_seen *seen, struct err *e)
 	seen->entries += g.last_index;
 	if (g.first_index > 1)
 		return err_set(e, ERR_UNSUPPORTED, "the log of group %u is compacted", l->group);
-	int rc = look_at_files(l, e);
-	if (!rc && l->found_n > 0)
-		rc = look_at_marks(l, &durable, e);
+	int rc = look_for_damage(l, seen, &durable, e);
+	if (!rc)
+		rc = look_at_files(l, e);
 	if (!rc && durable > l->last)
 		rc = err_set(e, ERR_CORRUPT,
 			     "%s/group.db promises entries to %" PRIu64
@@ -309,15 +339,24 @@ static int look_at_group(struct look *l, struct files_seen *seen, struct err *e)
 	return rc;
 }
 
+/* SQLite goes on after some errors of a read. */
+static void note_damage(void *first, const struct layer_damage *d)
+{
+	if (!((struct err *)first)->code)
+		err_set(first, ERR_CORRUPT, "%s: %s", d->path, d->error->text);
+}
+
 static int look_at_copy(const char *scratch, uint32_t shards, struct wal *w,
 			struct files_seen *seen, struct err *e)
 {
 	struct reader_options o = {.cache_kib = 4096, .statements_max = 64, .connections_max = 4};
 	struct reader *reader;
+	struct err damage = {0};
 	int rc = reader_new(&reader, &o, e);
 
 	if (rc)
 		return rc;
+	layer_observe(NULL, note_damage, &damage);
 	for (uint32_t group = 0; !rc && group <= shards; group++) {
 		struct look *l = calloc(1, sizeof *l);
 		if (!l) {
@@ -329,11 +368,13 @@ static int look_at_copy(const char *scratch, uint32_t shards, struct wal *w,
 		l->reader = reader;
 		snprintf(l->dir, sizeof l->dir, "%s/data/group-%u", scratch, group);
 		snprintf(l->replay_dir, sizeof l->replay_dir, "%s/replay-%u", scratch, group);
+		snprintf(l->opened_dir, sizeof l->opened_dir, "%s/opened-%u", scratch, group);
 		rc = look_at_group(l, seen, e);
 		free(l);
 	}
 	reader_free(reader);
-	return rc;
+	layer_observe(NULL, NULL, NULL);
+	return rc || !damage.code ? rc : err_set(e, ERR_CORRUPT, "%s", damage.text);
 }
 
 int files_compare(const char *data, const char *scratch, uint32_t shards, uint64_t segment_bytes,

@@ -4,7 +4,8 @@
  * SQLite file, including its -wal, must pass integrity_check. A file must hold exactly what a new
  * store holds after replaying the log's entries up to the file's applied index; this is compared by
  * digest, including clients' sessions. The group's metadata must not promise more durable data than
- * there is.
+ * there is. A store that is opened on a second copy, as the node would, must have no record of
+ * damage and find none, in any page.
  *
  * Threads: one.
  */
@@ -18,6 +19,7 @@
 struct files_seen {
 	uint32_t segments;
 	uint32_t namespaces;
+	uint32_t with_checksums; /* namespaces of the data groups */
 	uint64_t entries; /* in the log */
 	uint64_t behind;  /* log entries that the files did not contain yet */
 	uint64_t torn_bytes;

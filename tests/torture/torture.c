@@ -126,12 +126,13 @@ static int campaign_begin(struct campaign *c, struct err *e)
 	c->nodes = roll(c) % 3 ? 3 : 1;
 	c->shards = between(c, 1, 3);
 	uint32_t ms = flush_ms[roll(c) % 5], rows = flush_rows[roll(c) % 4];
-	/* The files are compared with the whole log, so none of it may be deleted. */
+	/* The files are compared with the whole log, so none of it may be deleted. A repair would
+	 * hide a false report of damage. */
 	snprintf(settings, sizeof settings,
 		 "[raft]\nheartbeat_ms = 30\nelection_ms = 200\n[wal]\nsegment_mb = %d\n"
 		 "tail_mb = 1\nkeep_entries = 1000000000\nkeep_mb = 1048576\n[store]\ncache_mb = "
 		 "16\nflush_ms = %u\nflush_rows = %u\n"
-		 "batches_inflight = %u\n",
+		 "batches_inflight = %u\nauto_repair = no\n",
 		 SEGMENT_MB, ms, rows, between(c, 1, 6));
 	printf("# %u nodes, %u data groups, flush_ms %u, flush_rows %u\n", c->nodes, c->shards, ms,
 	       rows);
@@ -369,7 +370,11 @@ static int run_round(struct campaign *c, struct err *e)
 	if (!rc)
 		rc = testbed_kill(c->testbed, all, e);
 	c->running = 0;
-	return rc ? rc : look_at(c, all, e);
+	if (!rc)
+		rc = look_at(c, all, e);
+	if (!rc && !c->seen.with_checksums)
+		rc = err_set(e, ERR_UNSUPPORTED, "no database has checksums");
+	return rc;
 }
 
 static uint64_t campaign_seed(uint64_t seed, unsigned i)

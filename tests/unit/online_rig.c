@@ -1,8 +1,11 @@
 #include "tests/unit/online_rig.h"
 
 #include "agent/store/namespace/state.h"
+#include "agent/store/online/convert.h"
 #include "agent/store/online/online.h"
 #include "agent/store/online/script.h"
+#include "agent/store/repair/page_view.h"
+#include "agent/store/repair/replacement.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -52,6 +55,22 @@ void online_rig_open(struct rig *g)
 {
 	entries_n = 0;
 	rig_open(g, tune);
+}
+
+static void tune_old(struct store_options *o)
+{
+	tune(o);
+	o->checksums = false;
+}
+
+void online_rig_open_old(struct rig *g)
+{
+	entries_n = 0;
+	rig_open(g, tune_old);
+	online_rig_must(g, "PRAGMA user_version = 1");
+	g->o.checksums = true;
+	store_set_limits(g->leader, &g->o);
+	store_set_limits(g->follower, &g->o);
 }
 
 void online_rig_must(struct rig *g, const char *text)
@@ -108,6 +127,68 @@ void online_rig_finish(struct rig *g, struct store *s, const char *text)
 		online_rig_must(g, text);
 	}
 	g->request.change = CHANGE_UNDECIDED;
+}
+
+int online_rig_convert(struct rig *g, struct store *s, void (*between)(struct rig *g),
+		       struct err *e)
+{
+	int code;
+
+	flush(s);
+	store_convert_begin(s, RIG_NS);
+	for (unsigned polls = 0; (code = store_convert_outcome(s, RIG_NS, e)) == 1; polls++) {
+		assert_true(polls < POLLS_MAX);
+		usleep(POLL_US);
+		if (!atomic_exchange(&flush_is_wanted, false))
+			continue;
+		if (between)
+			between(g);
+		flush(s);
+	}
+	return code;
+}
+
+static void fetch(struct store *donor, struct replacement *r)
+{
+	const struct disk *d = disk_real();
+	struct disk_file *f = NULL;
+	struct page_view v;
+	uint8_t page[4096];
+	struct err e;
+
+	flush(donor);
+	if (page_view_open(&v, donor, RIG_NS, &e) || page_view_fix(&v, &e) ||
+	    d->open(d->ctx, r->path, DISK_CREATE, &f, &e))
+		fail_msg("%s", e.text);
+	assert_int_equal(v.frames.page_bytes, sizeof page);
+	assert_true(v.index >= r->min_index);
+	for (uint32_t i = 0; i < v.frames.pages; i++)
+		if (frames_read(&v.frames, i + 1, page, &e) ||
+		    disk_pwrite(d, f, page, sizeof page, i * sizeof page, &e))
+			fail_msg("%s", e.text);
+	assert_int_equal(d->sync(f, &e), 0);
+	d->close(f);
+	r->index = v.index;
+	page_view_close(&v);
+}
+
+void online_rig_replace(struct rig *g, struct store *s, struct store *donor, const char *keep_dir,
+			void (*between)(struct rig *g))
+{
+	struct replacement r;
+	struct err e;
+
+	assert_int_equal(store_repair_begin(s, RIG_NS, &r, &e), 0);
+	r.keep_dir = keep_dir;
+	if (between)
+		between(g);
+	fetch(donor, &r);
+	if (between)
+		between(g);
+	if (store_repair_finish(s, &r, &e))
+		fail_msg("replacing: %s", e.text);
+	store_repair_end(s, &r);
+	rig_replay(g, s, store_applied(s) + 1, g->log_n);
 }
 
 static bool works(struct online *o)

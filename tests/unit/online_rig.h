@@ -13,6 +13,8 @@
 #define ONLINE_RIG_ROWS 10
 
 void online_rig_open(struct rig *g);
+/* The same, but RIG_NS was made before feature level 5, and has no checksums. */
+void online_rig_open_old(struct rig *g);
 /* Like rig_must(), but workers may read the entry. */
 void online_rig_must(struct rig *g, const char *text);
 
@@ -22,6 +24,13 @@ void online_rig_prepare(struct rig *g, struct store *s, const char *text,
 			void (*between)(struct rig *g));
 /* Executes the prepared request, on both stores. */
 void online_rig_finish(struct rig *g, struct store *s, const char *text);
+/* Gives checksums to the file of `s`, with between() as above. Returns the outcome. */
+int online_rig_convert(struct rig *g, struct store *s, void (*between)(struct rig *g),
+		       struct err *e);
+/* Replaces the file of `s` by the pages of `donor`'s. between(), which may be NULL, runs before and
+ * after they are read. */
+void online_rig_replace(struct rig *g, struct store *s, struct store *donor, const char *keep_dir,
+			void (*between)(struct rig *g));
 /* Flushes until the store's worker has ended. */
 void online_rig_settle(struct store *s);
 

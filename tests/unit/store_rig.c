@@ -1,5 +1,8 @@
 #include "tests/unit/store_rig.h"
 
+#include "agent/store/repair/file_scrub.h"
+#include "agent/store/sqlite/layer.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -43,6 +46,14 @@ void rig_reopen(struct rig *g, struct store **s, const char *dir)
 		fail_msg("open: %s", e.text);
 }
 
+/* On any thread, or in a child process. */
+static void forbid_damage(void *ctx, const struct layer_damage *d)
+{
+	(void)ctx;
+	fprintf(stderr, "a report of damage in %s: %s\n", d->path, d->error->text);
+	abort();
+}
+
 void rig_open(struct rig *g, void (*tune)(struct store_options *o))
 {
 	const char *tmp = getenv("TMPDIR");
@@ -61,9 +72,12 @@ void rig_open(struct rig *g, void (*tune)(struct store_options *o))
 		.rows_max = 10000,
 		.answer_bytes_max = 8 << 20,
 		.entry_bytes_max = 16 << 20,
+		.checksums = true,
 	};
 	if (tune)
 		tune(&g->o);
+	layer_observe(g->o.vfs, forbid_damage, NULL);
+	g->ns = RIG_NS;
 	g->now_us = 1700000000000000;
 	buf_init(&g->message, SQL_REQUEST_BYTES_MAX * 2);
 	buf_init(&g->request.results, 8 << 20);
@@ -128,7 +142,7 @@ int rig_execute(struct rig *g)
 	buf_init(&payload, 64 << 20);
 	r->sql = &g->sql;
 	g->now_us += 10;
-	if (store_execute(g->leader, RIG_NS, &r, 1, g->now_us, &payload, &e))
+	if (store_execute(g->leader, g->ns, &r, 1, g->now_us, &payload, &e))
 		fail_msg("execute: %s", e.text);
 	assert_int_equal(r->wrote, payload.len > 0);
 	if (payload.len) {
@@ -349,6 +363,33 @@ int64_t rig_look(const char *dir, uint64_t ns, const char *sql)
 	sqlite3_finalize(stmt);
 	sqlite3_close(db);
 	return value;
+}
+
+int rig_scrub(struct store *s, uint64_t ns, struct err *e)
+{
+	struct file_scrub f;
+	uint64_t bytes = 0;
+	int code = file_scrub_begin(&f, s, ns, e);
+
+	if (code)
+		return code;
+	while ((code = file_scrub_step(&f, 40000, &bytes, e)) == 1)
+		;
+	file_scrub_end(&f);
+	return code;
+}
+
+void rig_undamaged(struct store *s)
+{
+	struct err e;
+
+	for (struct copy_status c = {0}; store_next_copy(s, &c);) {
+		if (c.damage.kind)
+			fail_msg("a report of damage: %s", c.damage.text);
+		if (rig_scrub(s, c.ns, &e))
+			fail_msg("scrub: %s", e.text);
+	}
+	assert_false(store_is_damaged(s));
 }
 
 void rig_digest(const char *dir, uint64_t ns, char *ret_hex)

@@ -17,6 +17,7 @@ struct rig_entry {
 struct rig {
 	char root[64], leader_dir[80], follower_dir[80];
 	struct store_options o;
+	uint64_t ns; /* that requests use: RIG_NS at first */
 	struct store *leader, *follower;
 	struct rig_entry *log; /* [index - 1] */
 	size_t log_n;
@@ -27,7 +28,8 @@ struct rig {
 	struct store_request request;
 };
 
-/* Opens a rig in new directories. `tune` may change the options; may be NULL. */
+/* Opens a rig in new directories. `tune` may change the options; may be NULL. The files have
+ * checksums, and a report of damage aborts the test, unless it calls layer_observe() itself. */
 void rig_open(struct rig *g, void (*tune)(struct store_options *o));
 void rig_close(struct rig *g); /* removes the directories */
 
@@ -58,6 +60,10 @@ struct sql_result rig_result(struct rig *g, unsigned at);
 char *rig_dump(const char *dir, uint64_t ns);
 /* Runs integrity_check. If it finds damage, prints it and returns false. */
 bool rig_sound(const char *dir, uint64_t ns);
+/* Scrubs the namespace's file and WAL. Returns 0 or the error. */
+int rig_scrub(struct store *s, uint64_t ns, struct err *e);
+/* Fails unless the store has found no damage, and all its pages have valid checksums. */
+void rig_undamaged(struct store *s);
 void rig_digest(const char *dir, uint64_t ns, char *ret_hex);
 /* Flushes both stores and compares them. */
 void rig_same(struct rig *g);

@@ -1,6 +1,6 @@
 /* The power fails after every write, sync, rename and deletion of online schema changes and of
  * rewriting a file. The store must open, catch up from the log, remove what was left half done,
- * and equal a store that has only ever executed the statements. */
+ * and equal a store that has only ever executed the statements. Nothing may look like damage. */
 #include "agent/store/namespace/state.h"
 #include "tests/unit/disk_trace_calls.h"
 #include "tests/unit/online_rig.h"
@@ -30,17 +30,27 @@ struct fixture {
 	unsigned interrupted; /* cuts that have left hidden tables or a replacement */
 };
 
-static int set_up(void **state)
+static int set_up_with(void **state, void (*open_rig)(struct rig *g))
 {
 	static struct fixture f;
 
 	f = (struct fixture){.seed = default_seed()};
-	online_rig_open(&f.g);
+	open_rig(&f.g);
 	online_rig_must(&f.g, "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, a, b, pad);"
 			      "CREATE INDEX old ON t(b); INSERT INTO t(a, b, pad) " ROWS(
 				      40) "SELECT i % 7, nullif(i % 5, 0), randomblob(200) FROM z");
 	*state = &f;
 	return 0;
+}
+
+static int set_up(void **state)
+{
+	return set_up_with(state, online_rig_open);
+}
+
+static int set_up_old(void **state)
+{
+	return set_up_with(state, online_rig_open_old);
 }
 
 static int tear_down(void **state)
@@ -100,8 +110,10 @@ static bool recover(struct fixture *f, const char *dir, bool online)
 	bool hidden = online && rig_look(dir, RIG_NS, "SELECT count(*) " HIDDEN);
 	if (store_held(s, &held, &e))
 		fail_msg("%s: %s", dir, e.text);
+	rig_undamaged(s);
 	rig_replay(&f->g, s, store_replay_from(s), f->g.log_n);
 	online_rig_settle(s);
+	rig_undamaged(s);
 	store_free(s);
 	return hidden;
 }
@@ -116,7 +128,8 @@ static void check(struct fixture *f, const char *dir)
 	if (!rig_look(dir, RIG_NS,
 		      "SELECT group_concat(integrity_check) = 'ok' FROM pragma_integrity_check"))
 		fail_msg("%s is damaged", dir);
-	if (has_file(dir, ".new") || has_file(dir, FILES_COPY_SUFFIX))
+	if (has_file(dir, ".new") || has_file(dir, FILES_COPY_SUFFIX) ||
+	    has_file(dir, FILES_REPAIR_SUFFIX))
 		fail_msg("%s still has a copy", dir);
 	rig_remove(dir);
 }
@@ -246,6 +259,39 @@ static void a_file_is_replaced(void **state)
 	end(f);
 }
 
+static void a_file_gets_checksums(void **state)
+{
+	struct fixture *f = *state;
+	struct copy_status c;
+	struct err e;
+
+	begin(f, true);
+	write_into_wal(f);
+	write_some(&f->g);
+	if (online_rig_convert(&f->g, f->traced, write_some, &e))
+		fail_msg("%s", e.text);
+	assert_true(store_copy_status(f->traced, RIG_NS, &c) && !c.lacks_checksums);
+	end(f);
+}
+
+/* The log must stay for the entries that the new file lacks. */
+static void write_and_checkpoint(struct rig *g)
+{
+	write_some(g);
+	checkpoint(g->follower);
+}
+
+static void a_copy_is_replaced_by_that_of_another_node(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f, false);
+	write_into_wal(f);
+	write_some(&f->g);
+	online_rig_replace(&f->g, f->traced, f->g.leader, NULL, write_and_checkpoint);
+	end(f);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -254,6 +300,8 @@ int main(void)
 		TEST(the_leader_adds_an_index),		TEST(a_follower_adds_an_index),
 		TEST(the_leader_copies_a_table),	TEST(a_follower_copies_a_table),
 		TEST(a_table_and_an_index_are_dropped), TEST(a_file_is_replaced),
+		TEST(a_copy_is_replaced_by_that_of_another_node),
+		cmocka_unit_test_setup_teardown(a_file_gets_checksums, set_up_old, tear_down),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -122,6 +122,7 @@ static void check_and_begin_anew(struct rig *g)
 	rig_reopen(g, &g->leader, g->leader_dir);
 	assert_true(store_replay_from(g->leader) <= g->log_n + 1);
 	rig_replay(g, g->leader, store_replay_from(g->leader), g->log_n);
+	rig_undamaged(g->leader);
 	rig_replay(g, g->follower, 1, g->log_n);
 	if (g->log_n > 0)
 		rig_same(g);
