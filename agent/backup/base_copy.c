@@ -4,7 +4,6 @@
 #include "agent/store/namespace/namespace.h"
 #include "common/clock.h"
 #include "common/latch.h"
-#include "common/log.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -16,7 +15,6 @@
 
 #define RETRY_MS 600000
 #define PAUSE_US 500000
-#define BARRIER_TRIES 10
 
 struct group_copy {
 	char dir[PATH_MAX];
@@ -99,23 +97,6 @@ static int capture(struct base_copy *c, uint32_t group, struct group_copy *g, st
 	return scan_files(&scan, g, e);
 }
 
-/* The shipper stores the resulting digests, for `drover backup verify`. */
-static void request_digests(const struct base_copy *c, uint32_t group)
-{
-	struct err e;
-
-	for (int tries = 1;
-	     !*c->stop && groups_barrier(c->contents.service, c->contents.cluster, group, &e);
-	     tries++) {
-		if (tries == BARRIER_TRIES) {
-			log_warn("backup", "no digests of group %u for the base copy: %s", group,
-				 e.text);
-			return;
-		}
-		usleep(PAUSE_US);
-	}
-}
-
 static int review(void *ctx, int rc, struct err *e)
 {
 	struct base_copy *c = ctx;
@@ -126,6 +107,8 @@ static int review(void *ctx, int rc, struct err *e)
 	if (disk_space(disk_real(), conf->data) < SNAPSHOT_SPARE_BYTES + 2 * conf->segment_bytes)
 		return err_set(e, ERR_DISK_FULL, "the disk of %s needs the space of the local copy",
 			       conf->data);
+	if (base_check_data(&c->check, e))
+		return ERR_REFUSED;
 	if (!rc)
 		c->progress_ms = clock_mono_ms();
 	if (rc != ERR_UNREACHABLE || clock_mono_ms() > c->progress_ms + RETRY_MS)
@@ -179,7 +162,6 @@ static int upload(struct base_copy *c, const struct group_copy *g, struct err *e
 				       .ctx = c};
 	struct chunk_scan scan = {.take = ship_chunks, .ctx = c};
 
-	request_digests(c, g->manifest.group);
 	c->progress_ms = clock_mono_ms();
 	/* Chunks come first, because the nodes keep removed ones only for a while. */
 	int rc = scan_files(&scan, g, e);
@@ -188,26 +170,29 @@ static int upload(struct base_copy *c, const struct group_copy *g, struct err *e
 	return rc ? rc : disk_remove_dir(disk_real(), g->dir, e);
 }
 
-/* A copy of wrong data would in time replace the good ones. */
-static int check_node(const struct service *svc, struct err *e)
+static int store_comparison(struct base_copy *c, struct err *e)
 {
-	struct problem problems[PROBLEMS_MAX];
+	const struct stored_base to = {
+		.repository = c->contents.repository, .base = &c->base, .review = review, .ctx = c};
+	json_t *voters = NULL;
+	int rc = base_check_finish(&c->check, c->base.bytes, &voters, e);
 
-	for (size_t i = problems_list(svc->problems, problems); i-- > 0;) {
-		if (problems[i].kind == PROBLEM_DIVERGED)
-			return err_set(e, ERR_REFUSED, "%s", problems[i].detail);
-	}
-	return 0;
+	c->progress_ms = clock_mono_ms();
+	if (!rc && json_array_size(voters))
+		rc = stored_base_put_voters(&to, voters, e);
+	json_decref(voters);
+	return rc;
 }
 
 int base_copy_run(struct base_copy *c, struct err *e)
 {
-	const struct service *svc = c->contents.service;
+	struct service *svc = c->contents.service;
 	struct group_copy *groups = calloc(svc->groups_n, sizeof *groups);
-	int rc = check_node(svc, e);
 
 	if (!groups)
 		return err_set(e, ERR_NOMEM, "no memory for a base copy");
+	base_check_begin(&c->check, svc, c->stop);
+	int rc = base_check_data(&c->check, e);
 	c->base = (struct inventory_base){.epoch = c->contents.epoch,
 					  .begun_us = clock_wall_us(),
 					  .sessions = svc->conf->sessions};
@@ -217,11 +202,15 @@ int base_copy_run(struct base_copy *c, struct err *e)
 			      : capture(c, g, &groups[g], e);
 	c->base.time_us = clock_wall_us();
 	c->captured = !rc;
+	for (uint32_t g = 0; g < svc->groups_n && !rc; g++)
+		base_check_request(&c->check, c->contents.cluster, g);
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
 		if (!rc)
 			rc = upload(c, &groups[g], e);
 		manifest_done(&groups[g].manifest);
 	}
+	if (!rc)
+		rc = store_comparison(c, e);
 	c->base.chunks = c->contents.chunks;
 	c->base.missing = c->contents.missing;
 	name_set_free(c->contents.listed);

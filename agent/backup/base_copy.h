@@ -2,7 +2,8 @@
  *
  * The upload reads hard links to the snapshots, so however slow it is, it holds neither the log nor
  * a database's WAL. It holds disk space, and gives up when that runs short. A failed request is
- * repeated for ten minutes, so that an outage does not discard hours of work.
+ * repeated for ten minutes, so that an outage does not discard hours of work. It fails as soon
+ * as base_check.h refuses the data.
  *
  * Threads: base_copy_run on one. Another may read `volumes` and all but the chunk counts of `base`
  * once `captured` is true.
@@ -10,6 +11,7 @@
 #ifndef DROVER_AGENT_BACKUP_BASE_COPY_H
 #define DROVER_AGENT_BACKUP_BASE_COPY_H
 
+#include "agent/backup/base_check.h"
 #include "agent/backup/chunk_upload.h"
 
 struct base_copy {
@@ -18,6 +20,7 @@ struct base_copy {
 	const char *dir; /* for the links; empty */
 	const atomic_bool *stop;
 
+	struct base_check check;
 	atomic_bool captured;
 	struct inventory_base base;
 	struct inventory_volumes volumes;

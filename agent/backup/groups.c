@@ -203,7 +203,7 @@ size_t groups_members(struct service *svc, uint32_t *ret_ids)
 }
 
 int groups_barrier(struct service *svc, struct chunk_cluster *cluster, uint32_t group,
-		   struct err *e)
+		   uint64_t *ret_index, struct err *e)
 {
 	const uint8_t varint = (uint8_t)group;
 	struct core_view v;
@@ -213,6 +213,9 @@ int groups_barrier(struct service *svc, struct chunk_cluster *cluster, uint32_t 
 	buf_init(&response, ERR_TEXT_MAX);
 	int rc = client_rpc(chunk_cluster_client(cluster), v.leader, RPC_BARRIER,
 			    slice_of(&varint, 1), TIMEOUT_MS, &response, e);
+	struct rd rd = rd_of(buf_slice(&response));
+	if (!rc)
+		*ret_index = rd_varint(&rd);
 	buf_done(&response);
 	return rc;
 }

@@ -22,9 +22,9 @@ int groups_write_secret(struct service *svc, const char *name, const json_t *val
 
 /* The ids of the voters and learners, this node first. ret_ids has room for CONF_NODES_MAX. */
 size_t groups_members(struct service *svc, uint32_t *ret_ids);
-/* Has every node compute the group's digests. */
+/* Has every node compute the group's digests at the entry *ret_index. */
 int groups_barrier(struct service *svc, struct chunk_cluster *cluster, uint32_t group,
-		   struct err *e);
+		   uint64_t *ret_index, struct err *e);
 
 /* Passes some committed entries from `from` on to take(). If this node's log begins later, they
  * come from another member. ERR_NOT_FOUND: no reachable member has that entry. */

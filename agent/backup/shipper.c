@@ -201,6 +201,24 @@ static void report_inventory(struct inventory *v, json_t *o)
 	set_error(o, "gap", gaps ? v->ranges[gaps - 1].ended : "");
 }
 
+/* A failure to read it is repeated in the next round. */
+static void report_voters(struct shipper *s, json_t *o)
+{
+	const struct inventory_base *base = inventory_newest(&s->inventory);
+	struct err e;
+
+	if (!base || base->id != s->voters_base) {
+		json_decref(s->voters);
+		s->voters = NULL;
+	}
+	if (base && !s->voters &&
+	    stored_base_voters(s->repository, base, &s->voters, &e) == ERR_CORRUPT)
+		s->voters = json_array();
+	s->voters_base = base ? base->id : 0;
+	json_object_set_new(o, "base_compared_with",
+			    s->voters ? json_deep_copy(s->voters) : json_null());
+}
+
 static void review_bucket(struct shipper *s, json_t *report)
 {
 	char warning[OBJECTS_WARNING_MAX];
@@ -265,6 +283,7 @@ static int do_round(struct shipper *s, json_t *report, struct err *e)
 		return rc;
 	inspect(s, report);
 	report_inventory(&s->inventory, report);
+	report_voters(s, report);
 	/* Without a base copy nothing new becomes restorable: the lag grows and `backup now` waits.
 	 */
 	if (!saves || is_base_lost(s))
@@ -336,6 +355,7 @@ static void *run(void *arg)
 	shipper_verify_cancel(s);
 	shipper_task_cancel(s);
 	repository_free(s->repository);
+	json_decref(s->voters);
 	s->ended = true;
 	return NULL;
 }

@@ -149,9 +149,17 @@ static int pack(struct shipper *s, uint32_t g, uint64_t last, uint64_t limit,
 	return rc;
 }
 
-/* Stores them as soon as this node has computed them. */
+/* Stores them once they have been compared. Wrong ones would make a good backup look damaged. */
 static int ship_digests(struct shipper *s, uint32_t g, struct err *e)
 {
+	const struct service_repair *repair = s->service->repair;
+	const struct service_comparison outcome = repair->comparison(repair->ctx, g);
+
+	if (outcome.index < s->groups[g].barrier || !outcome.settled)
+		return 0;
+	if (base_check_is_refuted(&outcome))
+		s->groups[g].barrier = 0;
+
 	const struct log_span at = {
 		.group = g, .last_epoch = s->inventory.epoch, .last = s->groups[g].barrier};
 	json_t *digests =

@@ -59,6 +59,8 @@ struct shipper {
 	uint64_t verified_due_ms, review_due_ms;
 	char bucket_warning[OBJECTS_WARNING_MAX];
 	struct shipper_verification verification;
+	json_t *voters; /* stored_base_voters() of the base copy with the id voters_base, or NULL */
+	uint64_t voters_base;
 	uint64_t lost_epoch; /* of a base copy that is no longer in the repository */
 	uint64_t round_us;   /* when the last round began */
 

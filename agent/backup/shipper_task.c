@@ -138,6 +138,8 @@ void shipper_task_collect(struct shipper *s)
 	}
 	if (!done)
 		return;
+	if (t->copy && !t->error.code) /* it may have ended during a long round */
+		t->error.code = base_check_data(&t->copy->check, &t->error);
 	if (t->copy)
 		shipper_note_outcome(&s->copy_failure, &t->error, "take a base copy");
 	else

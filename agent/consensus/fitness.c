@@ -15,6 +15,7 @@ const char *fitness_reason(enum fitness rank)
 	switch (rank) {
 	case FITNESS_SLOW:
 		return "disk is much slower than the others";
+	case FITNESS_NO_COPIES:
 	case FITNESS_DAMAGED:
 	case FITNESS_UNUSABLE:
 		return "copy of a database is damaged";

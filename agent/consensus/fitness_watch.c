@@ -24,8 +24,10 @@ void fitness_watch_init(struct fitness_watch *w)
 
 static enum fitness rank_in(const struct announced_fitness *f, uint32_t group)
 {
+	bool blocks_backup = group == META_GROUP && (f->damaged || f->unusable);
 	enum fitness copies = f->unusable >> group & 1	? FITNESS_UNUSABLE
 			      : f->damaged >> group & 1 ? FITNESS_DAMAGED
+			      : blocks_backup		? FITNESS_NO_COPIES
 							: FITNESS_FIT;
 	enum fitness node = f->rank < FITNESS_ABSENT ? (enum fitness)f->rank : FITNESS_ABSENT;
 

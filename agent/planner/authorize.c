@@ -263,7 +263,7 @@ static bool statement(struct walk *w, const struct ast *x)
 		return w->a->exempt;
 	case AST_MAINTAIN:
 		require_any(w, x, PRIVILEGES_ALL);
-		return false;
+		return x->word == W_CHECK;
 	case AST_INVOKE:
 		authorize_require(w, x, PRIVILEGE_EXECUTE);
 		return false;

@@ -1,5 +1,5 @@
-/* Plans statements that touch no rows: USE, transaction control, KILL, table maintenance, and those
- * that drover does not support. */
+/* Plans statements that touch no rows: USE, transaction control, KILL, and those that drover does
+ * not support. */
 #ifndef DROVER_AGENT_PLANNER_CONTROL_H
 #define DROVER_AGENT_PLANNER_CONTROL_H
 
@@ -9,7 +9,6 @@ void plan_use(struct emit *m, const struct ast *x);
 void plan_begin(struct emit *m, const struct ast *x);
 void plan_end(struct emit *m, const struct ast *x);
 void plan_kill(struct emit *m, const struct ast *x);
-void plan_maintain(struct emit *m, const struct ast *x);
 void plan_other(struct emit *m, const struct ast *x);
 
 #endif

@@ -329,6 +329,7 @@ struct slice emit_take(struct emit *m, size_t at)
 static bool only_reads(const struct ast *x)
 {
 	return x && (ast_is_query(x) || x->kind == AST_SET || x->kind == AST_DO ||
+		     (x->kind == AST_MAINTAIN && x->word == W_CHECK) ||
 		     (x->kind == AST_EXPLAIN && ast_find_query(x)));
 }
 

@@ -74,7 +74,7 @@ static void describe(struct plan *d, struct slice text, struct sql_descriptor *t
 		zone_notes_add_for(text, to->notes, scratch);
 		to->notes = keep(d, scratch);
 	}
-	if (d->on_rows && !names_may_change(text, d->schema) && !private_may_be_temporary(text))
+	if (d->on_rows && !names_may_change(text, d->schema) && !private_may_be_hidden(text))
 		to->traits |= TRAIT_RESOLVED;
 	/* Any other statement may be one of drover's own, which come without a descriptor. */
 	if (!d->on_rows && to->kind <= SQL_KIND_SQLITE)

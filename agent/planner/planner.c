@@ -23,6 +23,7 @@
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/finish.h"
+#include "agent/planner/maintain.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"
@@ -301,6 +302,8 @@ static enum word verb_of(const struct ast *x)
 		return W_TRUNCATE;
 	case AST_DROP_OBJECTS:
 		return W_DROP;
+	case AST_MAINTAIN:
+		return x->word;
 	default:
 		return ast_is_query(x) ? W_SELECT : S_NAME;
 	}
@@ -458,7 +461,6 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 	} else {
 		rc = PLAN_NOT;
 	}
-	/* ANALYZE and CHECK TABLE have nothing to do for any table. */
 	if (rc == PLAN_NOT && !(x && x->kind == AST_MAINTAIN) &&
 	    (d->temporary ||
 	     (temporaries_any(c->temporaries) && temporary_is_named(c->temporaries, sql))))

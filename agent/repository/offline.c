@@ -80,6 +80,30 @@ static int probe(struct repository *r, const struct inventory *v, const struct i
 	return rc ? err_wrap(e, "the base copy of %s or its log", time) : 0;
 }
 
+/* Adds to inventory_json(), which lists the first base copies. Only verify reports a damaged
+ * record, since a restore does not need it. */
+static int list_voters(struct repository *r, const struct inventory *v, json_t *list, struct err *e)
+{
+	json_t *bases = json_object_get(list, "bases"), *range;
+	size_t i, at = 0;
+
+	json_array_foreach(json_object_get(list, "ranges"), i, range)
+	{
+		json_int_t not_compared = 0;
+		for (size_t end = at + json_field_count(range, "bases"); at < end; at++) {
+			json_t *voters = NULL;
+			int rc = stored_base_voters(r, &v->bases[at], &voters, e);
+			if (rc && rc != ERR_CORRUPT)
+				return rc;
+			not_compared += !json_array_size(voters);
+			json_object_set_new(json_array_get(bases, at), "compared_with",
+					    rc ? json_array() : voters);
+		}
+		json_object_set_new(range, "not_compared", json_integer(not_compared));
+	}
+	return 0;
+}
+
 /* Reports the newest damage, unless what is missing has expired meanwhile. */
 static int list(struct repository *r, struct inventory *v, json_t **ret_result, struct err *e)
 {
@@ -100,7 +124,7 @@ static int list(struct repository *r, struct inventory *v, json_t **ret_result, 
 	json_object_set_new(*ret_result, "cluster_id", json_string(r->owner.cluster_id));
 	if (damage.code && v->bases[0].epoch <= epoch)
 		json_object_set_new(*ret_result, "damage", json_string(damage.text));
-	return 0;
+	return list_voters(r, v, *ret_result, e);
 }
 
 static int extract(struct repository *r, struct inventory *v, const struct extract_options *o,

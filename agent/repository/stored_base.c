@@ -12,7 +12,9 @@
 
 #define PART_BYTES (2u << 20)
 #define THREADS 4
-#define PREFIX "base/%" PRIu64 "-%016" PRIx64 "/%u-"
+#define DIRECTORY "base/%" PRIu64 "-%016" PRIx64 "/"
+#define PREFIX DIRECTORY "%u-"
+#define COMPARED DIRECTORY "compared"
 
 struct transfer {
 	const struct stored_base *s;
@@ -119,6 +121,36 @@ int stored_base_upload(const struct stored_base *s, const struct manifest *m, st
 		rc = put(s, name, buf_slice(&b), e);
 	buf_done(&b);
 	return rc ? rc : transfer_files(s, m, true, e);
+}
+
+int stored_base_put_voters(const struct stored_base *s, json_t *voters, struct err *e)
+{
+	char name[OBJECTS_NAME_MAX];
+	int rc;
+
+	snprintf(name, sizeof name, COMPARED, s->base->epoch, s->base->id);
+	do {
+		rc = repository_put_json(s->repository, name, json_pack("{s:O}", "voters", voters),
+					 e);
+		rc = s->review(s->ctx, rc, e);
+	} while (rc == 1);
+	return rc;
+}
+
+int stored_base_voters(struct repository *r, const struct inventory_base *base, json_t **ret_voters,
+		       struct err *e)
+{
+	char name[OBJECTS_NAME_MAX];
+	json_t *record = NULL;
+
+	snprintf(name, sizeof name, COMPARED, base->epoch, base->id);
+	int rc = repository_get_json(r, name, &record, e);
+	if (rc && rc != ERR_NOT_FOUND)
+		return rc;
+	json_t *voters = json_object_get(record, "voters");
+	*ret_voters = json_is_array(voters) ? json_incref(voters) : json_array();
+	json_decref(record);
+	return 0;
 }
 
 int stored_base_manifest(const struct stored_base *s, uint32_t group, struct manifest *ret_manifest,

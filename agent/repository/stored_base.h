@@ -2,6 +2,7 @@
  *
  *   base/EPOCH-ID/GROUP-manifest
  *   base/EPOCH-ID/GROUP-NAMESPACE-PART    2 MiB of a database file
+ *   base/EPOCH-ID/compared                {"voters":[name]} had the same digests; missing: none
  *
  * Memory does not depend on the size of the files. Threads: any.
  */
@@ -23,6 +24,10 @@ struct stored_base {
 };
 
 int stored_base_upload(const struct stored_base *s, const struct manifest *m, struct err *e);
+int stored_base_put_voters(const struct stored_base *s, json_t *voters, struct err *e);
+/* *ret_voters is an array, which is empty if the copy was not compared. */
+int stored_base_voters(struct repository *r, const struct inventory_base *base, json_t **ret_voters,
+		       struct err *e);
 int stored_base_manifest(const struct stored_base *s, uint32_t group, struct manifest *ret_manifest,
 			 struct err *e);
 /* Reads only the manifests: enough to notice that a copy was deleted. */

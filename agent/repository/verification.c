@@ -4,7 +4,10 @@
 #include "agent/repository/parallel.h"
 #include "agent/repository/scratch_group.h"
 #include "agent/repository/stored_chunks.h"
+#include "agent/store/namespace/namespace.h"
 #include "agent/store/run/reader.h"
+#include "agent/store/schema/listing.h"
+#include "agent/store/sqlite/integrity.h"
 #include "common/clock.h"
 
 #include <inttypes.h>
@@ -12,6 +15,7 @@
 #include <string.h>
 
 #define DIGEST_SLICE_MS 1000
+#define CHECK_CACHE_KIB 32768
 
 struct verification {
 	struct repository *repository;
@@ -24,6 +28,7 @@ struct verification {
 	struct inventory_volumes volumes;
 	struct chunk_scan scan;
 	uint64_t bytes, entries, digests;
+	json_t *copies;
 	atomic_uint_fast64_t chunks;
 };
 
@@ -106,6 +111,22 @@ static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 	return !rc && entry->index == v->barrier ? compare_digests(v, e) : rc;
 }
 
+/* Digests cover neither indexes nor the file's structure, and a repository may have none. */
+static int check_file(const struct verification *v, uint64_t ns, struct err *e)
+{
+	char path[PATH_MAX];
+	const struct connection_options o = {
+		.path = path, .readonly = true, .cache_kib = CHECK_CACHE_KIB, .statements_max = 8};
+	struct connection c;
+
+	namespace_path(v->g.dir, ns, path, sizeof path);
+	int rc = connection_open(&c, &o, e);
+	if (!rc)
+		rc = integrity_check_file(&c, TREE_PREFIX, e);
+	connection_close(&c);
+	return rc ? err_wrap(e, "the namespace with id %" PRIu64, ns) : 0;
+}
+
 static int check_group(struct verification *v, const struct inventory_base *base, uint32_t group,
 		       struct err *e)
 {
@@ -115,8 +136,11 @@ static int check_group(struct verification *v, const struct inventory_base *base
 	v->expected = NULL;
 	v->barrier = v->volumes.n = 0;
 	int rc = scratch_group_open(&v->g, v->dir, e);
-	for (size_t i = 0; i < v->g.manifest.files_n && !rc; i++)
-		rc = chunk_scan_file(&v->scan, v->g.dir, v->g.manifest.files[i].ns, e);
+	for (size_t i = 0; i < v->g.manifest.files_n && !rc; i++) {
+		rc = check_file(v, v->g.manifest.files[i].ns, e);
+		if (!rc)
+			rc = chunk_scan_file(&v->scan, v->g.dir, v->g.manifest.files[i].ns, e);
+	}
 	if (!rc)
 		rc = stored_log_last_digests(v->repository, &span, &v->barrier, &v->expected, e);
 	if (!rc)
@@ -132,12 +156,19 @@ static int check_group(struct verification *v, const struct inventory_base *base
 static int check_base(struct verification *v, const struct inventory_base *base, struct err *e)
 {
 	char time[CLOCK_TEXT_BYTES];
-	int rc = 0;
+	json_t *voters = NULL;
+	int rc = stored_base_voters(v->repository, base, &voters, e);
 
 	for (uint32_t g = 0; g < v->inventory->groups_n && !rc; g++)
 		rc = check_group(v, base, g, e);
 	v->bytes += base->bytes;
 	clock_format_us(base->time_us, time);
+	if (voters &&
+	    json_array_append_new(v->copies,
+				  json_pack("{s:s,s:I,s:o}", "time", time, "time_us",
+					    (json_int_t)base->time_us, "compared_with", voters)) &&
+	    !rc)
+		rc = err_set(e, ERR_NOMEM, "no memory to verify a backup");
 	return rc ? err_wrap(e, "restoring from the base copy of %s", time) : 0;
 }
 
@@ -156,17 +187,19 @@ int verification_run(struct repository *r, const struct inventory *inventory, co
 	v->repository = r;
 	v->inventory = inventory;
 	v->dir = dir;
+	v->copies = json_array();
 	v->scan = (struct chunk_scan){.volumes = &v->volumes, .take = check_chunks, .ctx = v};
 	rc = name_set_new(&v->seen, dir, e);
 	for (const struct inventory_base *b = first; b <= last && !rc; b++)
 		rc = check_base(v, b, e);
 	if (!rc)
 		*ret_result = json_pack(
-			"{s:I,s:I,s:I,s:I,s:I,s:I,s:I}", "from_us", (json_int_t)first->time_us,
+			"{s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:O}", "from_us", (json_int_t)first->time_us,
 			"until_us", (json_int_t)inventory_range_of(inventory, last)->until_us,
 			"bases", (json_int_t)(last - first + 1), "bytes", (json_int_t)v->bytes,
 			"entries", (json_int_t)v->entries, "chunks", (json_int_t)v->chunks,
-			"digests", (json_int_t)v->digests);
+			"digests", (json_int_t)v->digests, "base_copies", v->copies);
+	json_decref(v->copies);
 	name_set_free(v->seen);
 	free(v);
 	return rc;

@@ -2,6 +2,7 @@
 
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
+#include "common/sqlite/sql_reads.h"
 
 #include <string.h>
 #include <strings.h>
@@ -163,7 +164,7 @@ bool private_is_others(const char *user, struct slice table)
 				strncasecmp((const char *)at + 1, user, owner_n) == 0);
 }
 
-bool private_may_be_temporary(struct slice sql)
+bool private_may_be_hidden(struct slice sql)
 {
 	size_t before = strlen("drover");
 
@@ -172,10 +173,23 @@ bool private_may_be_temporary(struct slice sql)
 		if (!line)
 			break;
 		i = (size_t)(line - sql.p);
+		struct slice rest = slice_of(line - before, sql.n - i + before);
 		if ((line[-1] | 0x20) == 'r' &&
-		    temporary_is(slice_of(line - before, sql.n - i + before)))
+		    (temporary_is(rest) || slice_begins_nocase(rest, SQL_CHECK_TABLE)))
 			return true;
 	}
+	return false;
+}
+
+bool private_checks_table(struct slice sql)
+{
+	size_t at = 0;
+
+	if (!private_may_be_hidden(sql))
+		return false;
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (token_is_name(t, false, slice_str(SQL_CHECK_TABLE)))
+			return true;
 	return false;
 }
 
@@ -185,7 +199,7 @@ bool private_temporary(struct slice sql, const char *own)
 	struct token t;
 	bool table, drops = false;
 
-	if (!private_may_be_temporary(sql))
+	if (!private_may_be_hidden(sql))
 		return false;
 	while ((t = next(&l, &table)).kind != TOKEN_END) {
 		struct slice name = unquoted(t);

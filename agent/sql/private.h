@@ -24,10 +24,12 @@ bool private_tables(struct slice sql, bool (*take)(void *ctx, struct slice name)
 bool private_is_others(const char *user, struct slice table);
 
 /* A cheap check: false if the statement certainly names no temporary table of a MySQL session
- * (common/mysql/temporary.h). */
-bool private_may_be_temporary(struct slice sql);
-/* Does it name such a table, or its index or trigger, other than those that begin with `own`? NULL:
- * none is allowed. */
+ * (common/mysql/temporary.h), nor the function behind CHECK TABLE. */
+bool private_may_be_hidden(struct slice sql);
+/* Does it name that function, whose argument could be any table? */
+bool private_checks_table(struct slice sql);
+/* Does it name a temporary table, or its index or trigger, other than those that begin with `own`?
+ * NULL: none is allowed. */
 bool private_temporary(struct slice sql, const char *own);
 
 #endif

@@ -5,7 +5,8 @@
 bool sql_reads_are_hidden(struct slice function)
 {
 	return slice_begins_nocase(function, "my_spelling") ||
-	       slice_begins_nocase(function, "drover_size");
+	       slice_begins_nocase(function, "drover_size") ||
+	       slice_eq_nocase(function, slice_str(SQL_CHECK_TABLE));
 }
 
 static void set_in_from(struct sql_reads *s, bool in_from)

@@ -12,6 +12,8 @@
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
+#define SQL_CHECK_TABLE "drover_check_table" /* a function: agent/store/sqlite/integrity.h */
+
 struct sql_reads {
 	struct slice sql; /* the caller sets this, and zeroes the rest */
 	size_t at;

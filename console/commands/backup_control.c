@@ -8,6 +8,7 @@
 #include "console/cluster/cluster.h"
 #include "console/cluster/leader_call.h"
 #include "console/repository/access.h"
+#include "console/repository/compared.h"
 #include "console/text/progress.h"
 
 #include <inttypes.h>
@@ -153,7 +154,7 @@ static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool
 
 static const struct {
 	const char *key, *title;
-	enum { TEXT, TIME, DURATION, INTERVAL, COUNT, WARNING } kind;
+	enum { TEXT, TIME, DURATION, INTERVAL, COUNT, WARNING, VOTERS } kind;
 	bool bad; /* unless it is empty or 0 */
 } rows[] = {
 	{"url", "repository", TEXT, false},
@@ -163,6 +164,7 @@ static const struct {
 	{"gaps", "gaps", COUNT, false},
 	{"lag_ms", "lag", DURATION, false},
 	{"base_us", "last base copy", TIME, false},
+	{"base_compared_with", "", VOTERS, false},
 	{"verified_us", "last verification", TIME, false},
 	{"max_lag_ms", "--max-lag", DURATION, false},
 	{"base_every_ms", "--base-every", DURATION, false},
@@ -205,8 +207,13 @@ static void print_rows(const struct session *c)
 		printf("off\t%s\n", json_field_text(c->status, "off"));
 	for (size_t i = 0; i < ROWS_N && is_enabled(c); i++) {
 		uint64_t n = json_field_count(c->status, rows[i].key);
-		char text[CLOCK_TEXT_BYTES] = "none";
-		if (tsv || rows[i].kind == COUNT)
+		const json_t *field = json_object_get(c->status, rows[i].key);
+		char text[COMPARED_TEXT_MAX] = "none";
+		if (rows[i].kind == VOTERS && !json_is_array(field))
+			continue;
+		if (rows[i].kind == VOTERS)
+			compared_text(field, text);
+		else if (tsv || rows[i].kind == COUNT)
 			snprintf(text, sizeof text, "%" PRIu64, n);
 		else if (rows[i].kind == DURATION || (rows[i].kind == INTERVAL && n))
 			output_uptime((double)n / 1e3, text, sizeof text);

@@ -5,6 +5,7 @@
 #include "console/cli/cli.h"
 #include "console/control/cleanup.h"
 #include "console/repository/access.h"
+#include "console/repository/compared.h"
 #include "console/repository/request.h"
 #include "console/text/progress.h"
 
@@ -18,6 +19,7 @@ static int print_ranges(const struct cli *cli, const json_t *ranges, struct err 
 		{"bases", "BASE COPIES", ALIGN_RIGHT},
 		{"missing_chunks", "MISSING CHUNKS", ALIGN_RIGHT},
 		{"ended", "GAP AFTER IT", ALIGN_LEFT},
+		{"not_compared", "NOT COMPARED", ALIGN_RIGHT},
 	};
 	struct table *t = table_new(columns, sizeof columns / sizeof columns[0]);
 
@@ -31,6 +33,7 @@ static int print_ranges(const struct cli *cli, const json_t *ranges, struct err 
 		table_cell(t, TINT_PLAIN, "%" PRId64, json_field_int(r, "bases"));
 		table_cell(t, missing ? TINT_BAD : TINT_PLAIN, "%" PRId64, missing);
 		table_cell(t, TINT_WARN, "%s", json_field_text(r, "ended"));
+		table_cell(t, TINT_PLAIN, "%" PRId64, json_field_int(r, "not_compared"));
 	}
 	table_print(t, stdout, cli->output, cli->color, "\n");
 	table_free(t);
@@ -58,6 +61,18 @@ static int run_list(struct cli *cli)
 			json_field_text(list, "damage"));
 	json_decref(list);
 	return rc ? cli_fail(cli, &e) : damaged ? EXIT_DEGRADED : EXIT_DONE;
+}
+
+static void print_copies(const json_t *copies, bool tsv)
+{
+	char text[COMPARED_TEXT_MAX];
+
+	for (size_t i = 0; i < json_array_size(copies); i++) {
+		const json_t *copy = json_array_get(copies, i);
+		compared_text(json_object_get(copy, "compared_with"), text);
+		printf(tsv ? "base_copy\t%s: %s\n" : "  base copy of %s: %s\n",
+		       json_field_text(copy, "time"), text);
+	}
 }
 
 static void print_verified(const struct cli *cli, json_t *result)
@@ -91,6 +106,7 @@ static void print_verified(const struct cli *cli, json_t *result)
 	for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
 		printf(tsv ? "%s\t%" PRId64 "\n" : "  %-32s%" PRId64 "\n", counts[i][!tsv],
 		       json_field_int(result, counts[i][0]));
+	print_copies(json_object_get(result, "base_copies"), tsv);
 }
 
 static int run_verify(struct cli *cli)
@@ -145,11 +161,13 @@ const struct command command_backup_verify = {
 	.arguments_max = 1,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
 	.help = "restore a repository into a scratch directory and compare digests",
-	.details = "The default is the cluster's own repository; with URL it needs no cluster. "
-		   "Restores each base copy in TMPDIR (else /var/tmp), applies "
-		   "the log, reads all file contents, and compares the data with digests that the "
-		   "cluster computed. The outcome is stored in the repository, from where it "
-		   "reaches 'drover status' and the metrics.",
+	.details =
+		"The default is the cluster's own repository; with URL it needs no cluster. "
+		"Restores each base copy in TMPDIR (else /var/tmp), applies "
+		"the log, reads all file contents, and compares the data with digests that the "
+		"shipping node computed. It says with which other voters each base copy was "
+		"compared when it was made. The outcome is stored in the repository, from where it "
+		"reaches 'drover status' and the metrics.",
 	.flags = verify_flags,
 	.run = run_verify,
 };

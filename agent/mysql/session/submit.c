@@ -191,12 +191,13 @@ static void put_statement(struct mysql_session *s, unsigned i)
 	buf_done(&legacy);
 }
 
-/* For the catalog, SQLite must read the whole schema. */
+/* For the catalog, SQLite must read the whole schema. CHECK TABLE cannot be stopped promptly. */
 static bool may_be_short_read(const struct mysql_session *s)
 {
 	const struct run *run = &s->run;
 
-	return run->d.kind == PLAN_READ && !s->planning && run->body.len <= HERE_BYTES_MAX &&
+	return run->d.kind == PLAN_READ && run->d.verb != W_CHECK && !s->planning &&
+	       run->body.len <= HERE_BYTES_MAX &&
 	       (run->purpose != FOR_CATALOG || run->waits_changes);
 }
 

@@ -303,25 +303,48 @@ const struct catalog_table *view_as_selected(struct emit *m, const struct catalo
 	return now;
 }
 
-const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
-					const struct catalog_table *view)
+/* Resolves the view without any effect on the statement. */
+static bool try_view(struct emit *m, const struct catalog *c, const struct my_table *view,
+		     struct plan_columns *ret_columns, struct err *e)
 {
-	struct plan_columns selected = {0};
 	struct emit inner = *m;
 	struct plan unused = *m->d;
-	struct err ignored;
 
-	if (!view->table.is_view || !view->ours)
-		return view;
-	inner.e = &ignored;
+	inner.e = e;
 	inner.d = &unused;
 	inner.scope = NULL;
 	inner.ctes = NULL;
 	inner.types_only = true;
 	size_t at = m->out->len;
-	view_resolve(&inner, c, &view->table, &selected);
+	view_resolve(&inner, c, view, ret_columns);
 	buf_cut(m->out, at);
-	return emit_ok(&inner) ? view_as_selected(m, c, view, &selected) : view;
+	return emit_ok(&inner);
+}
+
+const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
+					const struct catalog_table *view)
+{
+	struct plan_columns selected = {0};
+	struct err ignored;
+
+	return view->table.is_view && view->ours &&
+			       try_view(m, c, &view->table, &selected, &ignored)
+		       ? view_as_selected(m, c, view, &selected)
+		       : view;
+}
+
+bool view_is_valid(struct emit *m, const struct catalog *c, const struct catalog_table *view,
+		   struct err *ret_why)
+{
+	struct plan_columns selected = {0};
+	struct err e = {0};
+
+	if (!view->ours)
+		return emit_known(m, c, view) != view;
+	bool valid = try_view(m, c, &view->table, &selected, &e);
+	if (!valid && e.detail.number == 1356)
+		*ret_why = e;
+	return valid;
 }
 
 /* MySQL takes some views with WITH or a derived table for updatable. */

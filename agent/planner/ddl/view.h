@@ -20,6 +20,9 @@ const struct catalog_table *view_as_selected(struct emit *m, const struct catalo
 /* The same without a query. A table, or a view that is no longer valid, is returned as it is. */
 const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
 					const struct catalog_table *view);
+/* Whether its query is valid in MySQL. Sets *ret_why only if it certainly cannot be used. */
+bool view_is_valid(struct emit *m, const struct catalog *c, const struct catalog_table *view,
+		   struct err *ret_why);
 /* Returns the table unchanged. A view without a MySQL definition gets the columns of its query, if
  * that is also valid in MySQL; they are MY_FREE. */
 const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,

@@ -7,6 +7,7 @@
 #include "agent/sql/private.h"
 #include "agent/store/run/read_only.h"
 #include "common/proto/user_shard.h"
+#include "common/sqlite/sql_reads.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -229,7 +230,7 @@ bool namespaces_are_named(const struct sql_request *q)
 	sql_cursor_init(&cursor, q);
 	while (sql_cursor_next(&cursor, &s) == 1) {
 		if (!(s.descriptor.traits & TRAIT_RESOLVED) &&
-		    (names_may_change(s.text, plain) || private_may_be_temporary(s.text)))
+		    (names_may_change(s.text, plain) || private_may_be_hidden(s.text)))
 			return true;
 	}
 	return false;
@@ -251,6 +252,10 @@ static int check_hidden(struct job *job, struct slice sql, bool *ret_any, struct
 		return err_set(e, ERR_AUTH,
 			       "a temporary table can only be used by the MySQL session that "
 			       "created it, under its original name");
+	if (job_role(job) != LINK_ROLE_NODE && !(local && local->authorized) &&
+	    private_checks_table(sql))
+		return err_set(e, ERR_AUTH,
+			       SQL_CHECK_TABLE "() is internal; use MySQL's CHECK TABLE instead");
 	*ret_any = job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE ||
 		   (local && local->own_tables && !private_named(sql, is_others, job));
 	return 0;

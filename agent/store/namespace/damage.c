@@ -13,6 +13,11 @@ bool store_is_damaged(struct store *s)
 	return atomic_load_explicit(&s->damaged_n, memory_order_acquire) > 0;
 }
 
+uint64_t store_findings(struct store *s)
+{
+	return atomic_load(&s->findings);
+}
+
 /* The caller holds the lock. */
 static bool has_copy(const struct namespace *ns)
 {

@@ -65,6 +65,8 @@ static inline bool copy_is_usable(const struct copy_status *c)
 
 /* Whether any copy is damaged. It takes no lock. */
 bool store_is_damaged(struct store *s);
+/* Counts the findings since the start, also those that have ended. */
+uint64_t store_findings(struct store *s);
 /* false: the store has no file of this namespace, and should have none. */
 bool store_copy_status(struct store *s, uint64_t ns, struct copy_status *ret_status);
 /* For a loop over the copies, by id. *c is all zero at first. */

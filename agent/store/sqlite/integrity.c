@@ -3,6 +3,7 @@
 #include "agent/store/sqlite/layer.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/sqlite/message.h"
+#include "common/sqlite/sql_reads.h"
 
 int integrity_check_table(struct connection *c, const char *database, const char *table,
 			  struct err *e)
@@ -45,16 +46,39 @@ int integrity_check_file(struct connection *c, const char *skipped, struct err *
 	return code;
 }
 
+/* A virtual table `t` is stored in tables such as `t_data`. */
+static int check_shadows(struct connection *c, const char *database, const char *table,
+			 struct err *e)
+{
+	sqlite3_stmt *tables = NULL;
+	int code =
+		own_sql_prepare(c, &tables, e,
+				"SELECT s.name FROM \"%w\".sqlite_schema v CROSS JOIN "
+				"\"%w\".sqlite_schema s WHERE v.name = %Q AND v.rootpage = 0 AND "
+				"s.type = 'table' AND instr(s.name, v.name || '_') = 1",
+				database, database, table);
+
+	while (own_sql_next(c, tables, &code, e))
+		code = integrity_check_table(c, database,
+					     (const char *)sqlite3_column_text(tables, 0), e);
+	sqlite3_finalize(tables);
+	return code;
+}
+
 static void check_table(sqlite3_context *context, int n, sqlite3_value **values)
 {
 	const char *database = (const char *)sqlite3_value_text(values[0]);
 	const char *table = (const char *)sqlite3_value_text(values[1]);
+	struct connection *c = sqlite3_user_data(context);
 	struct err e;
 
 	(void)n;
 	if (!database || !table)
 		return;
-	int code = integrity_check_table(sqlite3_user_data(context), database, table, &e);
+	sqlite3_db_release_memory(c->db); /* a cached page says nothing about the file */
+	int code = integrity_check_table(c, database, table, &e);
+	if (!code)
+		code = check_shadows(c, database, table, &e);
 	if (code == ERR_CORRUPT)
 		sqlite3_result_text(context, e.text, -1, SQLITE_TRANSIENT);
 	else if (code == ERR_TIMEOUT)
@@ -65,7 +89,7 @@ static void check_table(sqlite3_context *context, int n, sqlite3_value **values)
 
 int integrity_register(struct connection *c, struct err *e)
 {
-	if (sqlite3_create_function(c->db, "my_check_table", 2, SQLITE_UTF8 | SQLITE_DIRECTONLY, c,
+	if (sqlite3_create_function(c->db, SQL_CHECK_TABLE, 2, SQLITE_UTF8 | SQLITE_DIRECTONLY, c,
 				    check_table, NULL, NULL) != SQLITE_OK)
 		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
 	return 0;

@@ -4,8 +4,8 @@
  * tables are checked only as the tables that store them. A finding is reported to the layer's
  * observer (layer.h), like a damaged page.
  *
- * The SQL function my_check_table(database, table) returns the first finding as text, or NULL. It
- * counts against its statement's time limit.
+ * The SQL function drover_check_table(database, table) returns the first finding as text, or NULL.
+ * It counts against its statement's time limit. Only CHECK TABLE may call it (agent/sql/private.h).
  *
  * Threads: the connection's.
  */

@@ -3,6 +3,7 @@
 #include "common/mysql/marks.h"
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
+#include "common/sqlite/sql_reads.h"
 
 #include <strings.h>
 
@@ -224,14 +225,15 @@ static uint32_t of_schema(struct scan s)
 	return PRIVILEGES_OF_SQL;
 }
 
-/* The my_spelling functions search the table that an argument names. */
+/* These functions read the table that an argument names. */
 static bool searches(struct scan s)
 {
-	char name[16];
+	char name[sizeof SQL_CHECK_TABLE];
 
 	for (; s.t.kind != TOKEN_END; advance(&s))
 		if (token_name(s.t, false, name, sizeof name) &&
-		    strncasecmp(name, "my_spelling", 11) == 0)
+		    (strncasecmp(name, "my_spelling", 11) == 0 ||
+		     strcasecmp(name, SQL_CHECK_TABLE) == 0))
 			return true;
 	return false;
 }
