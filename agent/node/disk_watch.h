@@ -8,10 +8,10 @@
  *           truncates SQLite's WALs (background.h). Clients notice only the lower speed.
  *   tight   That was not enough. It deletes the file `reserve`, whose space then serves the log and
  *           the WALs of writes that enlarge no database (agent/store/run/budget.h). The state ends
- *           when the file can be made again without making space scarce, so it also outlasts a
- * restart. low     Less than DISK_LOW_BYTES are free all the same. It refuses all writes. The rest
- * is needed to apply entries of other leaders, and for SQLite to read at all (the index of its WAL
- * grows, and is rebuilt at each start).
+ *           when the file can be made again without making space scarce, also after a restart.
+ *   low     Less than DISK_LOW_BYTES are free all the same. It refuses all writes. The rest is
+ *           needed to apply entries of other leaders, and for SQLite to read at all (the index of
+ *           its WAL grows, and is rebuilt at each start).
  *
  * A follower applies whatever is committed. So a node with enough space also refuses growth if
  * every majority includes a tight voter, which would otherwise lose its reserve to it.

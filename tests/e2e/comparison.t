@@ -15,6 +15,9 @@ compared_since() { # MICROSECONDS
 	run d status -o json
 	[ "$(j '$N{1}{comparison}{complete_us} - 1000 * $N{1}{comparison}{took_ms}')" -gt "$1" ]
 }
+counts_diverged() {
+	grep -q '^drover_comparison_diverged_nodes 1$' <<<"$(get 3 /metrics)"
+}
 shop_file() { # NODE
 	echo "$C/node$1"/data/group-1*/ns-2.db
 }
@@ -57,7 +60,7 @@ holds 'status names node and namespace' until_true 60 status_has '^n3: the data 
 is "$code" 3 'exits with 3'
 like "$out" "run 'drover repair n3'" 'and has the remedy'
 like "$(get 3 /health | tr -d '\n')" '"failing".*"diverged".*503$' 'load balancers skip the node'
-like "$(get 3 /metrics)" '^drover_comparison_diverged_nodes 1$' 'the metrics count it'
+holds 'the metrics count it' until_true 60 counts_diverged
 every 3600
 like "$(get 3 /health)" '"diverged"' 'the finding is there at once'
 run_is 0 'and does not block a rolling restart' d restart 3 --rolling

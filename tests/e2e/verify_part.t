@@ -21,6 +21,9 @@ holds 'the replica has the rows of its table' \
 run_is 0 'drover verify finds the same data' d verify
 like "$out" 'n4 +- +its part is the same' 'and says that the replica has a part of them'
 
+# Without a later write, the replica would repeat that comparison when it starts.
+must_write "INSERT INTO t1 VALUES(3, 'c')"
+holds 'the replica follows' until_true 60 sql_gives 3 'SELECT count(*) FROM t1' 4 --read stale
 run_is 0 'the replica is stopped' d stop 4
 [ "$(find "$C/node4/data/group-1" -name 'ns-*.db' | wc -l)" = 1 ] ||
 	give_up 'the replica has one namespace'

@@ -250,8 +250,7 @@ static int write_wal(struct file *f, const void *from, int n, sqlite3_int64 at)
 	static const uint8_t none[sizeof f->salts];
 
 	if (n == FRAME_HEADER_BYTES) {
-		/* Once a transaction has replaced one of its frames, the salts are filled in later.
-		 */
+		/* After replacing a frame of a transaction, SQLite fills in the salts later. */
 		const uint8_t *salts = (const uint8_t *)from + FRAME_SALTS_AT;
 		if (memcmp(salts, none, sizeof none) != 0)
 			memcpy(f->database->salts, salts, sizeof none);
