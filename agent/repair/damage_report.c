@@ -87,8 +87,9 @@ static void put_remedy(const struct service *svc, const struct mender *m, const 
 		snprintf(ret_text, PROBLEM_TEXT_MAX,
 			 "the repair has failed, and is repeated: %.200s", m->failure.text);
 	else
-		snprintf(ret_text, PROBLEM_TEXT_MAX,
-			 "leave the node running: it is fetching an intact copy from another voter");
+		snprintf(
+			ret_text, PROBLEM_TEXT_MAX,
+			"leave the node running: it is fetching an intact copy from another voter");
 }
 
 static enum problem_kind kind_of(struct service *svc, const struct finding *f)

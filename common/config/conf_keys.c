@@ -157,7 +157,7 @@ static const struct conf_key keys[] = {
 	CHOICE(A, "node", "core_dumps", agent_conf, core_dumps, "no|yes", 0, "no",
 	       "yes: allow core dumps, which contain secret keys and data."),
 	CHOICE(A, "node", "damage_faults", agent_conf, damage_faults, "no|yes", 0, "no",
-	       "yes: drover fault may damage this node's files, for tests."),
+	       "whether drover fault may damage this node's files, for tests."),
 	CHOICE(A, "node", "joined", agent_conf, joined, "no|yes", 0, "no",
 	       "yes: added to a running cluster, whose log decides whether it is a member."),
 	CHOICE(A, "node", "initial_mysql_defaults", agent_conf, initial_mysql_defaults, "no|yes", 0,

@@ -117,7 +117,8 @@ static int open_side(struct side *s, bool checksums, struct err *e)
 	    reader_new(&s->reader, &ro, e) || fill(s, e))
 		return e->code;
 	if (!store_copy_status(s->store, NS, &c) || c.lacks_checksums == checksums)
-		return err_set(e, ERR_UNSUPPORTED, "the two files do not differ in their checksums");
+		return err_set(e, ERR_UNSUPPORTED,
+			       "the two files do not differ in their checksums");
 	return 0;
 }
 
@@ -230,13 +231,15 @@ static int run(struct bench *b)
 		.name = "checksums_read_write",
 		.what = "processor time that checksums add to read_write",
 		.goal = 3,
-		.method = "the store alone; sysbench's statements on 200,000 rows with uniform keys, "
-			  "a flush for 16 transactions, and checkpoints"};
+		.method =
+			"the store alone; sysbench's statements on 200,000 rows with uniform keys, "
+			"a flush for 16 transactions, and checkpoints"};
 
 	if (!bench_wants(b, scans.name) && !bench_wants(b, transactions.name))
 		return 0;
 	bool failed = open_side(&sides[0], false, &b->err) || open_side(&sides[1], true, &b->err) ||
-		      compare(b, sides, scan, &scans) || compare(b, sides, read_write, &transactions);
+		      compare(b, sides, scan, &scans) ||
+		      compare(b, sides, read_write, &transactions);
 	close_side(&sides[0]);
 	close_side(&sides[1]);
 	return failed ? b->err.code : 0;

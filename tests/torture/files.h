@@ -20,8 +20,8 @@ struct files_seen {
 	uint32_t segments;
 	uint32_t namespaces;
 	uint32_t with_checksums; /* namespaces of the data groups */
-	uint64_t entries; /* in the log */
-	uint64_t behind;  /* log entries that the files did not contain yet */
+	uint64_t entries;	 /* in the log */
+	uint64_t behind;	 /* log entries that the files did not contain yet */
 	uint64_t torn_bytes;
 };
 

@@ -68,8 +68,8 @@ static void judge(size_t voters, const char *digests, const char *history, const
 		if (digests[i] == '-')
 			continue;
 		v[i].digests = json_pack("{s:{s:s#}, s:{s:b}, s:s}", "namespaces",
-					 strchr("0?", digests[i]) ? "other" : "shop", digests + i, 1,
-					 "agreed", "shop", history[i] != '.', "libraries",
+					 strchr("0?", digests[i]) ? "other" : "shop", digests + i,
+					 1, "agreed", "shop", history[i] != '.', "libraries",
 					 history[i] == 'L' ? "newer" : "usual");
 		if (digests[i] != '?')
 			json_object_set_new(v[i].digests, "meta_index", json_integer(5));

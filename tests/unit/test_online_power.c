@@ -297,9 +297,12 @@ static void a_copy_is_replaced_by_that_of_another_node(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(the_leader_adds_an_index),		TEST(a_follower_adds_an_index),
-		TEST(the_leader_copies_a_table),	TEST(a_follower_copies_a_table),
-		TEST(a_table_and_an_index_are_dropped), TEST(a_file_is_replaced),
+		TEST(the_leader_adds_an_index),
+		TEST(a_follower_adds_an_index),
+		TEST(the_leader_copies_a_table),
+		TEST(a_follower_copies_a_table),
+		TEST(a_table_and_an_index_are_dropped),
+		TEST(a_file_is_replaced),
 		TEST(a_copy_is_replaced_by_that_of_another_node),
 		cmocka_unit_test_setup_teardown(a_file_gets_checksums, set_up_old, tear_down),
 	};

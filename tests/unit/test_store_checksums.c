@@ -1,5 +1,5 @@
-/* What a page's checksum covers, how an old file gets checksums, and that intact files pass. The rig
- * aborts at any report of damage. */
+/* What a page's checksum covers, how an old file gets checksums, and that intact files pass. The
+ * rig aborts at any report of damage. */
 #include "agent/store/sqlite/layer.h"
 #include "common/prng.h"
 #include "tests/unit/online_rig.h"
@@ -87,12 +87,13 @@ static int set_up_old(void **state)
 			    "CREATE TABLE keyed(k PRIMARY KEY, v) WITHOUT ROWID;"
 			    "CREATE TABLE counted(id INTEGER PRIMARY KEY AUTOINCREMENT, v);"
 			    "CREATE VIRTUAL TABLE words USING fts5(v)");
-	online_rig_must(&g, "INSERT INTO heap(rowid, a, b) " ROWS(300) /* with gaps */
-			"SELECT 3 * i, i, randomblob(i * i % 6000) FROM z;"
-			"INSERT INTO indexed(rowid, a, b) SELECT rowid, a, b FROM heap;"
-			"INSERT INTO keyed SELECT a, b FROM heap;"
-			"INSERT INTO counted(v) SELECT a FROM heap; DELETE FROM counted WHERE v > 9;"
-			"INSERT INTO words SELECT 'word ' || a FROM heap");
+	online_rig_must(
+		&g, "INSERT INTO heap(rowid, a, b) " ROWS(300) /* with gaps */
+		"SELECT 3 * i, i, randomblob(i * i % 6000) FROM z;"
+		"INSERT INTO indexed(rowid, a, b) SELECT rowid, a, b FROM heap;"
+		"INSERT INTO keyed SELECT a, b FROM heap;"
+		"INSERT INTO counted(v) SELECT a FROM heap; DELETE FROM counted WHERE v > 9;"
+		"INSERT INTO words SELECT 'word ' || a FROM heap");
 	writes = 0;
 	return 0;
 }

@@ -30,9 +30,9 @@
 #define OTHER_NS 8
 #define PATH_BYTES 160
 #define ROWS(n) "WITH RECURSIVE z(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM z WHERE i < " #n ") "
-#define EVERYTHING                                                                                 \
-	"SELECT (SELECT group_concat(id || ':' || n || v) FROM t) || "                             \
-	"(SELECT group_concat(n || ':' || id) FROM t INDEXED BY by_n WHERE n >= 0) || "            \
+#define EVERYTHING                                                                      \
+	"SELECT (SELECT group_concat(id || ':' || n || v) FROM t) || "                  \
+	"(SELECT group_concat(n || ':' || id) FROM t INDEXED BY by_n WHERE n >= 0) || " \
 	"(SELECT group_concat(rowid || k || v) FROM big)"
 
 /* Sets of files, as a killed process leaves them. */
@@ -64,10 +64,10 @@ static struct fixture {
 	unsigned reported, harmless, rewritten, snapshots;
 } f;
 
-#define REQUIRE(condition, text)                                                                   \
-	do {                                                                                       \
-		if (!(condition))                                                                  \
-			fail_msg("%s: %s", f.trial, text);                                         \
+#define REQUIRE(condition, text)                           \
+	do {                                               \
+		if (!(condition))                          \
+			fail_msg("%s: %s", f.trial, text); \
 	} while (0)
 
 /* Durability is not tested here, and thousands of syncs take long. */
@@ -205,7 +205,8 @@ static char *plain_text(const char *dir, const char *sql)
 
 static void is_right_for_plain_sqlite(const char *dir)
 {
-	char *rows = plain_text(dir, EVERYTHING), *check = plain_text(dir, "PRAGMA integrity_check");
+	char *rows = plain_text(dir, EVERYTHING),
+	     *check = plain_text(dir, "PRAGMA integrity_check");
 
 	REQUIRE(strcmp(rows, f.wanted) == 0, "plain SQLite reads wrong rows");
 	REQUIRE(strcmp(check, "ok") == 0, check);
@@ -269,8 +270,9 @@ static void make_specimens(void)
 		"CREATE TABLE big(k TEXT UNIQUE, v); CREATE TABLE freed(v);"
 		"INSERT INTO freed VALUES(zeroblob(50000));"
 		"INSERT INTO t " ROWS(80) "SELECT i, i % 7, hex(randomblob(90)) FROM z;"
-		"INSERT INTO big " ROWS(3) "SELECT i, hex(randomblob(4500)) FROM z;"
-		"DELETE FROM freed");
+					  "INSERT INTO big " ROWS(
+						  3) "SELECT i, hex(randomblob(4500)) FROM z;"
+						     "DELETE FROM freed");
 	checkpoint(f.g.leader, 1);
 	empty_wal(RIG_NS);
 	empty_wal(OTHER_NS);
@@ -477,7 +479,11 @@ static void harm_each_page(enum specimen specimen, bool in_wal, bool while_open)
 	for (unsigned place = 0; place < places(specimen, in_wal); place++) {
 		unsigned first = prng_below(&f.prng, ACTIONS);
 		for (enum harm harm = 0; harm < HARMS; harm++) {
-			struct trial t = {specimen, in_wal, while_open, harm, page_at(place, in_wal),
+			struct trial t = {specimen,
+					  in_wal,
+					  while_open,
+					  harm,
+					  page_at(place, in_wal),
 					  (first + harm) % ACTIONS};
 			t.at += harm == FLIP ? prng_below(&f.prng, PAGE) : 0;
 			run_trial(&t);
@@ -639,8 +645,9 @@ static void the_scrubber_finds_each_damaged_page(void **state)
 	(void)state;
 	for (int wal = 0; wal < 2; wal++) {
 		for (unsigned place = 0; place < places(PARTLY_COPIED, wal); place++) {
-			struct trial t = {PARTLY_COPIED, wal, true, prng_below(&f.prng, HARMS),
-					  page_at(place, wal), READ};
+			struct trial t = {
+				PARTLY_COPIED,	     wal, true, prng_below(&f.prng, HARMS),
+				page_at(place, wal), READ};
 			t.at += t.harm == FLIP ? prng_below(&f.prng, PAGE - BALANCE) : 0;
 			begin_trial(&t);
 			uint32_t number = number_at(page_at(place, wal), wal);
