@@ -41,6 +41,9 @@ static int round_begin(struct store *s, bool truncates, struct round *ret_round,
 			r.safe = ns->log_kept;
 		if (ns->log_kept_for_repair < r.safe)
 			r.safe = ns->log_kept_for_repair;
+		/* Nothing syncs its last commits any more, so a restart may need their entries. */
+		if (ns->copy.stopped && !ns->dropped && ns->flushes > ns->synced)
+			r.safe = 0;
 		bool is_long = truncates && ns->has_file && !ns->wal_is_empty;
 		if (!ns->dropped && !ns->copy.stopped && (ns->flushes > ns->synced || is_long)) {
 			r.changed[r.n] = ns;
