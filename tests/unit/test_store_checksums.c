@@ -11,6 +11,7 @@
 #include <cmocka.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define PAGE 4096
@@ -276,6 +277,33 @@ static void the_scrubber_reports_nothing_beside_a_busy_writer(void **state)
 	rig_undamaged(g.follower);
 }
 
+/* SQLite's own recovery, on a copy of the files, decides whether the frames are valid. */
+static void commits_after_undoing_a_large_write_survive_a_crash(void **state)
+{
+	char command[600], copy[128], sql[200];
+
+	(void)state;
+	snprintf(copy, sizeof copy, "%s/copy", g.root);
+	snprintf(command, sizeof command, "mkdir %s && cp %s/*.db %s/*-wal %s", copy, g.leader_dir,
+		 g.leader_dir, copy);
+	rig_must(&g, "INSERT INTO t " ROWS(200) "SELECT i, zeroblob(3000) FROM z");
+	flush(g.leader);
+	/* The next commit ends before or after the first frame that was overwritten. */
+	for (int rows = 1; rows <= 200; rows += 199) {
+		assert_int_not_equal(rig_run(&g, "UPDATE t SET v = randomblob(3000);"
+						 "UPDATE t SET v = randomblob(3000) WHERE id > 100;"
+						 "INSERT INTO t VALUES(0, 0)"),
+				     0);
+		snprintf(sql, sizeof sql, "UPDATE t SET v = 'kept' WHERE id < %d", rows);
+		rig_must(&g, sql);
+		flush(g.leader);
+		assert_int_equal(system(command), 0);
+		assert_int_equal(rig_look(copy, RIG_NS, "SELECT count(*) FROM t WHERE v = 'kept'"),
+				 rows);
+		rig_remove(copy);
+	}
+}
+
 #define TEST(name, set_up) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -285,6 +313,7 @@ int main(void)
 		TEST(conversion_keeps_all_rows_and_rowids_beside_writes, set_up_old),
 		TEST(conversion_does_not_seal_in_an_index_that_differs_from_its_table, set_up_old),
 		TEST(a_file_that_plain_sqlite_has_written_is_resealed_below_level_5, set_up),
+		TEST(commits_after_undoing_a_large_write_survive_a_crash, set_up),
 		TEST(the_scrubber_reports_nothing_beside_a_busy_writer, set_up),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
 
 #include "agent/store/sqlite/frames.h"
 #include "agent/store/sqlite/gather.h"
+#include "agent/store/sqlite/unsummed.h"
 
 #include <pthread.h>
 #include <stdalign.h>
@@ -38,6 +39,7 @@ struct file {
 	uint8_t *page;	  /* for reads of a part; NULL: there was none */
 	/* Of a WAL: */
 	struct gather gather;
+	struct unsummed unsummed;
 	sqlite3_int64 next_page_at; /* follows the last frame header that was written, */
 	uint32_t next_page;	    /* and has this number */
 	alignas(8) unsigned char below[];
@@ -195,6 +197,10 @@ static int on_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at)
 	struct file *f = of(file);
 	int bytes = (int)f->format.page_bytes;
 
+	if (unsummed_is_due(&f->unsummed, n, at)) {
+		int rc = gather_before_read(&f->gather, below(file));
+		return rc ? rc : unsummed_read(&f->unsummed, below(file), to, at);
+	}
 	if (is_whole_frame(f, n, at))
 		return read_frame(f, to, n, at);
 	if (f->checksums != CHECKSUMS_ON || n >= bytes || at == 0 || at % bytes != 0)
@@ -247,13 +253,10 @@ static int write_database(struct file *db, const void *from, int n, sqlite3_int6
 
 static int write_wal(struct file *f, const void *from, int n, sqlite3_int64 at)
 {
-	static const uint8_t none[sizeof f->salts];
-
 	if (n == FRAME_HEADER_BYTES) {
-		/* After replacing a frame of a transaction, SQLite fills in the salts later. */
-		const uint8_t *salts = (const uint8_t *)from + FRAME_SALTS_AT;
-		if (memcmp(salts, none, sizeof none) != 0)
-			memcpy(f->database->salts, salts, sizeof none);
+		if (unsummed_note(&f->unsummed, from, at))
+			memcpy(f->database->salts, (const uint8_t *)from + FRAME_SALTS_AT,
+			       sizeof f->salts);
 		f->next_page_at = at + n;
 		f->next_page = frames_big32(from);
 	} else if (at > 0 && f->database->checksums == CHECKSUMS_ON) {
@@ -382,8 +385,21 @@ static int on_shm_unmap(sqlite3_file *f, int deletes)
 	return BELOW(f, xShmUnmap, deletes);
 }
 
+/* A mapped page would not be checked. */
+static int on_fetch(sqlite3_file *f, sqlite3_int64 at, int n, void **ret_page)
+{
+	(void)f, (void)at, (void)n;
+	*ret_page = NULL;
+	return SQLITE_OK;
+}
+
+static int on_unfetch(sqlite3_file *f, sqlite3_int64 at, void *page)
+{
+	return below(f)->pMethods->iVersion < 3 ? SQLITE_OK : BELOW(f, xUnfetch, at, page);
+}
+
 static const sqlite3_io_methods methods = {
-	.iVersion = 2, /* no memory mapping */
+	.iVersion = 3,
 	.xClose = on_close,
 	.xRead = on_read,
 	.xWrite = on_write,
@@ -400,6 +416,8 @@ static const sqlite3_io_methods methods = {
 	.xShmLock = on_shm_lock,
 	.xShmBarrier = on_shm_barrier,
 	.xShmUnmap = on_shm_unmap,
+	.xFetch = on_fetch,
+	.xUnfetch = on_unfetch,
 };
 
 static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *file, int flags, int *ret_flags)
