@@ -20,7 +20,7 @@ struct round {
 	uint64_t safe;
 	struct namespace **changed;
 	struct commits {
-		uint64_t flushes, committed;
+		uint64_t flushes, committed, durable;
 	} * commits;
 	size_t n;
 };
@@ -47,7 +47,8 @@ static int round_begin(struct store *s, bool truncates, struct round *ret_round,
 		bool is_long = truncates && ns->has_file && !ns->wal_is_empty;
 		if (!ns->dropped && !ns->copy.stopped && (ns->flushes > ns->synced || is_long)) {
 			r.changed[r.n] = ns;
-			r.commits[r.n++] = (struct commits){ns->flushes, ns->committed};
+			r.commits[r.n++] =
+				(struct commits){ns->flushes, ns->committed, ns->durable};
 		}
 	}
 	pthread_mutex_unlock(&s->lock);
@@ -237,7 +238,17 @@ static void note_sizes(struct namespace *ns, struct connection *c, int frames)
 	pthread_mutex_unlock(&ns->store->lock);
 }
 
-static int checkpoint_one(struct store *s, struct namespace *ns, uint64_t flushes,
+/* For a file that this process has not written to. 0 if that cannot be read. */
+static uint64_t entry_in_file(struct connection *c)
+{
+	int64_t applied = 0;
+	struct err ignored;
+
+	connection_int(c, "SELECT applied FROM drover_meta", 0, &applied, &ignored);
+	return (uint64_t)applied;
+}
+
+static int checkpoint_one(struct store *s, struct namespace *ns, struct commits *commits,
 			  uint64_t restart_bytes, struct err *e)
 {
 	struct connection c;
@@ -256,6 +267,8 @@ static int checkpoint_one(struct store *s, struct namespace *ns, uint64_t flushe
 	code = connection_exec(&c, "PRAGMA wal_autocheckpoint=0", e);
 	if (!code) /* opens the WAL */
 		code = connection_int(&c, "PRAGMA schema_version", 0, &version, e);
+	if (!code && !commits->committed && !commits->durable)
+		commits->committed = entry_in_file(&c);
 	if (!code) {
 		int rc = sqlite3_wal_checkpoint_v2(c.db, "main", SQLITE_CHECKPOINT_PASSIVE, &frames,
 						   &moved);
@@ -276,8 +289,8 @@ static int checkpoint_one(struct store *s, struct namespace *ns, uint64_t flushe
 	if (!code) {
 		note_sizes(ns, &c, frames);
 		pthread_mutex_lock(&s->lock);
-		if (flushes > ns->synced)
-			ns->synced = flushes;
+		if (commits->flushes > ns->synced)
+			ns->synced = commits->flushes;
 		pthread_mutex_unlock(&s->lock);
 	}
 	if (code)
@@ -299,8 +312,10 @@ static void note_durable(struct store *s, const struct round *r)
 	pthread_mutex_lock(&s->lock);
 	for (size_t i = 0; i < r->n; i++) {
 		struct namespace *ns = r->changed[i];
-		if (r->commits[i].committed > ns->durable) {
-			ns->durable = r->commits[i].committed;
+		uint64_t entry = r->commits[i].committed;
+		/* The file that is about to replace this one may have no later entries. */
+		if (entry > ns->durable && entry <= ns->log_kept_for_repair) {
+			ns->durable = entry;
 			ns->unsaved = true;
 		}
 	}
@@ -310,12 +325,16 @@ static void note_durable(struct store *s, const struct round *r)
 static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 {
 	struct round r = {0};
+	bool advances = false;
 	int code = round_begin(s, restart_bytes == STORE_TRUNCATE_WALS, &r, e);
 
 	if (code)
 		return code;
 	for (size_t i = 0; i < r.n && !code; i++) {
-		code = checkpoint_one(s, r.changed[i], r.commits[i].flushes, restart_bytes, e);
+		code = checkpoint_one(s, r.changed[i], &r.commits[i], restart_bytes, e);
+		if (code)
+			r.commits[i].committed = 0;
+		advances |= r.commits[i].committed > r.commits[i].durable;
 		/* The namespace may be dropped during the round; there is then nothing to sync. */
 		if (code && dropped(s, r.changed[i]))
 			code = 0;
@@ -328,13 +347,15 @@ static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 	}
 	/* Sync the directory first: a synced file whose name is not synced would be lost in a power
 	 * failure, and the log would not be applied to it again. */
-	if (!code && r.safe > store_durable(s)) {
+	if (r.safe <= store_durable(s))
+		r.safe = 0;
+	if (!code && (r.safe || advances)) {
 		code = s->disk->sync_dir(s->disk->ctx, s->dir, e);
 		if (!code) {
 			note_durable(s, &r);
 			code = damage_save(s, r.safe, e);
 		}
-		if (!code) {
+		if (!code && r.safe) {
 			pthread_mutex_lock(&s->lock);
 			s->durable = r.safe;
 			pthread_mutex_unlock(&s->lock);

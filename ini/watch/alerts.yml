@@ -119,7 +119,7 @@ groups:
       - alert: DroverNeedsAttention
         expr: >-
           max by (job, kind)
-          (drover_problems{job="drover", kind=~"conflicts|scheduled_events|export_gap|alerts|backup_bucket"}) > 0
+          (drover_problems{job="drover", kind=~"conflicts|scheduled_events|export_gap|alerts|backup_bucket|no_checksums"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:

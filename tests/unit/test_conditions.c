@@ -17,6 +17,7 @@ static const char *const measurements[CONDITIONS] = {
 	[PROBLEM_BACKUP] = "drover_backup_lag_seconds{",
 	[PROBLEM_UNVERIFIED] = "drover_backup_verified_age_seconds{",
 	[PROBLEM_DIVERGED] = "drover_comparison_diverged_nodes{",
+	[PROBLEM_DAMAGED] = "drover_databases_damaged{",
 	[PROBLEM_SUSPECT] = "drover_comparison_diverged_nodes{",
 	[PROBLEM_DISK_LOW] = "drover_disk_free_bytes{",
 	[PROBLEM_CERTIFICATE] = "drover_certificate_expiry_timestamp_seconds{",

@@ -228,6 +228,7 @@ static void a_table_and_an_index_are_dropped(void **state)
 	begin(f, true);
 	online_rig_must(&f->g, "DROP TABLE gone");
 	online_rig_must(&f->g, "DROP INDEX old");
+	checkpoint(f->traced); /* so that some failures certainly leave the hidden tables */
 	end(f);
 }
 

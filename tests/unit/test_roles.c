@@ -7,7 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#define METHODS 32 /* one more than there are, so that a new one is not forgotten here */
+#define METHODS 33 /* one more than there are, so that a new one is not forgotten here */
 
 static void every_method_is_for_its_roles_and_no_others(void **state)
 {
@@ -22,7 +22,7 @@ static void every_method_is_for_its_roles_and_no_others(void **state)
 		[RPC_EVENT] = "an",   [RPC_BACKUP] = "awrn",	  [RPC_CONFIG] = "a",
 		[RPC_ACTIVITY] = "n", [RPC_OBSERVE] = "awr",	  [RPC_FETCH] = "awrn",
 		[RPC_PREPARE] = "n",  [RPC_HEALTH] = "awrp",	  [RPC_LOGIN] = "a",
-		[RPC_OFFLINE] = "a",  [RPC_ALERTS] = "an",
+		[RPC_OFFLINE] = "a",  [RPC_ALERTS] = "an",	  [RPC_REPAIR] = "an",
 	};
 	static const char letters[] = {
 		[LINK_ROLE_NODE] = 'n',	  [LINK_ROLE_ADMIN] = 'a', [LINK_ROLE_WRITER] = 'w',

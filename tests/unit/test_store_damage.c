@@ -179,10 +179,12 @@ static void do_harm(const struct trial *t)
 	uint8_t bytes[PAGE] = {0};
 	size_t n = t->harm == FLIP ? 1 : PAGE;
 
-	if (t->harm != ZERO) {
+	if (t->harm == FOREIGN) {
+		off_t from = page_at(number_at(t->at, t->in_wal) - 1, false);
+		peek(path_of(f.dir, OTHER_NS, false), bytes, n, from);
+	} else if (t->harm != ZERO) {
 		off_t from = t->harm == MISPLACE ? other_page(t) : t->at;
-		peek(path_of(f.dir, t->harm == FOREIGN ? OTHER_NS : RIG_NS, t->in_wal), bytes, n,
-		     from);
+		peek(path_of(f.dir, RIG_NS, t->in_wal), bytes, n, from);
 	}
 	if (t->harm == FLIP)
 		bytes[0] ^= (uint8_t)(1u << prng_below(&f.prng, 8));
@@ -455,10 +457,8 @@ static void run_trial(const struct trial *t)
 		snapshot();
 	if (!status().stopped)
 		read_rows();
-	if (!store_is_damaged(f.s) && rig_scrub(f.s, RIG_NS, &e)) {
-		store_note_error(f.s, RIG_NS, &e);
+	if (!store_is_damaged(f.s) && rig_scrub(f.s, RIG_NS, &e))
 		REQUIRE(store_is_damaged(f.s), e.text);
-	}
 	bool reported = status().damage.kind != DAMAGE_NONE;
 	REQUIRE(reported == store_is_damaged(f.s), "another namespace is blamed");
 	close_store();
@@ -656,8 +656,12 @@ static void the_scrubber_finds_each_damaged_page(void **state)
 				REQUIRE(code == 0 && !store_is_damaged(f.s), "it is not in use");
 				continue;
 			}
-			REQUIRE(code == ERR_CORRUPT && e.detail.id == number, "not found");
-			assert_int_equal(status().damage.kind, DAMAGE_PAGE);
+			REQUIRE(code == ERR_CORRUPT, code ? e.text : "not found");
+			/* Without its header, SQLite does not open the file. */
+			bool is_malformed = number == 1 && e.detail.id == 0;
+			REQUIRE(is_malformed || e.detail.id == number, "another page is blamed");
+			assert_int_equal(status().damage.kind,
+					 is_malformed ? DAMAGE_MALFORMED : DAMAGE_PAGE);
 		}
 	}
 }

@@ -2,6 +2,7 @@
  * are replaced for one store; tests/e2e/sqlite_indexes.t uses real libraries. */
 #include "agent/store/derived/derived.h"
 #include "common/sqlite/sql_derived.h"
+#include "agent/store/sqlite/layer.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>
@@ -100,7 +101,8 @@ static void change_library(int node, bool to_other)
 
 	flush();
 	snprintf(path, sizeof path, "%s/ns-%d.db", node ? g->follower_dir : g->leader_dir, RIG_NS);
-	assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+	assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, layer_vfs(NULL)),
+			 SQLITE_OK);
 	assert_int_equal(sqlite3_exec(db,
 				      "UPDATE drover_meta SET (applied, term, hlc) = (SELECT "
 				      "applied, term, hlc FROM drover_meta WHERE id = 1)",

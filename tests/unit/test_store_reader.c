@@ -1,5 +1,6 @@
 /* Readers beside the writer. */
 #include "agent/store/namespace/namespace.h"
+#include "agent/store/sqlite/layer.h"
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
 
@@ -590,7 +591,8 @@ static void a_reader_opens_while_the_schema_keeps_changing(void **state)
 	char path[4096], sql[64];
 	sqlite3 *db;
 	namespace_path(b->g.leader_dir, RIG_NS, path, sizeof path);
-	assert_int_equal(sqlite3_open(path, &db), SQLITE_OK);
+	assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, layer_vfs(NULL)),
+			 SQLITE_OK);
 	assert_int_equal(sqlite3_exec(db, "PRAGMA synchronous=OFF", NULL, NULL, NULL), SQLITE_OK);
 	assert_int_equal(pthread_create(&thread, NULL, keep_opening, &h), 0);
 	for (int version = 100; h.reads < 5; version++) {

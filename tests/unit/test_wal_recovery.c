@@ -179,7 +179,8 @@ static void refused(struct faulty *d, const char *path)
 
 	assert_int_equal(try_open(d, &w, &e), ERR_CORRUPT);
 	assert_non_null(strstr(e.text, path));
-	assert_non_null(strstr(e.text, "nothing was changed"));
+	/* The node repairs damaged bytes, or adds its own advice. */
+	assert_true(e.detail.reason == REASON_DAMAGED || strstr(e.text, "nothing was changed"));
 	assert_true(strlen(e.text) < ERR_TEXT_MAX - 1);
 	assert_int_equal(faulty_changes(d), changes);
 }

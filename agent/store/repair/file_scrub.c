@@ -1,5 +1,6 @@
 #include "agent/store/repair/file_scrub.h"
 
+#include "agent/store/namespace/damage.h"
 #include "agent/store/sqlite/layer.h"
 #include "agent/store/sqlite/prefetch.h"
 
@@ -9,7 +10,14 @@
 int file_scrub_begin(struct file_scrub *f, struct store *s, uint64_t ns, struct err *e)
 {
 	*f = (struct file_scrub){0};
-	return page_view_open(&f->view, s, ns, e);
+	int code = page_view_open(&f->view, s, ns, e);
+
+	/* Without its header, a file would pass for one that has no checksums. */
+	if (!code && (code = connection_exec(&f->view.connection, "PRAGMA schema_version", e)))
+		page_view_close(&f->view);
+	if (code)
+		store_note_error(s, ns, e);
+	return code;
 }
 
 void file_scrub_end(struct file_scrub *f)

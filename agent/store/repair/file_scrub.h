@@ -16,7 +16,7 @@ struct file_scrub {
 	uint32_t pages, frames; /* checked so far */
 };
 
-/* ERR_NOT_FOUND as for page_view_open(). */
+/* ERR_NOT_FOUND as for page_view_open(), and ERR_CORRUPT as below. */
 int file_scrub_begin(struct file_scrub *f, struct store *s, uint64_t ns, struct err *e);
 /* Reads about max_bytes, and adds them to *bytes. Returns 1 if there is more, 0 at the end or if
  * the file has no checksums, and ERR_CORRUPT for damage, which has been reported. */

@@ -14,7 +14,10 @@ int store_repair_begin(struct store *s, uint64_t id, struct replacement *ret_rep
 		return err_set(e, ERR_NOT_FOUND, "it has been dropped");
 	pthread_mutex_lock(&s->lock);
 	/* After a rewind the durable index may be the higher one. */
-	r.min_index = ns->log_kept_for_repair = s->applied > s->durable ? s->applied : s->durable;
+	r.min_index = s->applied > s->durable ? s->applied : s->durable;
+	if (ns->durable > r.min_index) /* or the new file would seem to have lost entries */
+		r.min_index = ns->durable;
+	ns->log_kept_for_repair = r.min_index;
 	namespace_path(s->dir, id, r.path, STORE_PATH_MAX);
 	pthread_mutex_unlock(&s->lock);
 	strcat(r.path, FILES_REPAIR_SUFFIX);
@@ -62,6 +65,7 @@ static void start_over(struct namespace *ns)
 	ns->applied = ns->flushed = 0;
 	pthread_mutex_lock(&s->lock);
 	damage_forget(ns);
+	ns->committed = 0;
 	state_defined(s, ns, s->applied);
 	journal_clear(&s->journal, s->applied);
 	s->applied = s->durable;
