@@ -217,7 +217,7 @@ static void put_findings(const struct report *r)
 	for (const struct check *k = r->checks; k; k = k->next) {
 		emit_printf(r->m, ",(%u," SQL_CHECK_TABLE "('", k->number);
 		if (k->source)
-			emit_printf(r->m, SQL_SOURCE_NAME, k->source);
+			emit_printf(r->m, SQL_SOURCE_BARE, k->source);
 		else
 			emit_put(r->m, "main");
 		EMIT(r->m, "',$t))", k->table->table.name);

@@ -159,7 +159,8 @@ struct sql_request {
 /* A namespace that a query reads. Source 0 is the request's own. The statements qualify the tables
  * of source i > 0 with SQL_SOURCE_NAME. */
 #define SQL_SOURCES_MAX 8
-#define SQL_SOURCE_NAME "`#%u`"
+#define SQL_SOURCE_BARE "#%u"
+#define SQL_SOURCE_NAME "`" SQL_SOURCE_BARE "`"
 struct sql_source {
 	struct slice namespace;
 	uint64_t schema; /* as with SQL_SCHEMA; 0: not checked */

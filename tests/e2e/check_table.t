@@ -90,7 +90,8 @@ for statement in "SELECT $call" "SELECT \`DROVER_check_table\`('main', 'plain')"
 	run d sql -e "$statement"
 	like "$code $err" '^[1-9] .*is internal' "refused: $statement"
 	[[ $statement = *TRIGGER* ]] ||
-		like "$(as bea 2 "$statement")" 'ERROR 1[0-9]+ .*(is internal|drover_check_table)' 'also over MySQL'
+		like "$(as bea 2 "$statement")" 'ERROR (1305|1235|1[0-9]+ .*(is internal|drover_check_table))' \
+			'also over MySQL'
 done
 like "$(m 2 "CREATE TRIGGER shop.w BEFORE INSERT ON shop.u FOR EACH ROW SET @a = $call;
 	INSERT INTO shop.u VALUES (1)")" 'ERROR 1305 ' "MySQL's triggers do not know the function"

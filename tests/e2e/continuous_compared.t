@@ -86,8 +86,9 @@ is_sound() { # NAME NAMESPACE: reads every page of the only node, also after a r
 	wait_for 60 log_has 1 'feature level [5-9]'
 	must restart 1 --yes
 	holds "$1 has the right row" until_true 60 sql_gives new 'SELECT s FROM t' -d "$2"
-	must backup "$C/copy/"
-	holds 'and no damage' wait_health healthy
+	must backup "$C/copy-$2/"
+	run d status
+	unlike "$out" 'damaged|differs' 'and no damage'
 	unlike "$(<"$C/node1/droverd.log")" 'damaged' 'nor any report of it'
 }
 make_cluster from_files --nodes 1
@@ -99,7 +100,7 @@ make_cluster from_repository --nodes 1
 run_is 0 'and one from the repository' d restore "$repository" --key-file "$key"
 is_sound 'it' shop
 must_write 'DELETE FROM t' -d shop
-run_is 0 'rows are restored from the repository' d restore "$repository" --key-file "$key" --into shop
+run_is 0 'rows are restored from the repository' d restore "$repository" --key-file "$key" --into shop --yes
 run_is 0 'and a file under another name' d restore "$WORK/shop.db" -d again
 holds 'with their values' sql_gives new 'SELECT s FROM t' -d shop
 is_sound 'the latter' again

@@ -18,6 +18,7 @@ find_leaf() { # FILE TREE
 }
 
 put_page() { # FILE PAGE SOURCE: from the same place in that file
+	DAMAGES=yes
 	dd if="$3" of="$1" bs=4096 skip=$(($2 - 1)) seek=$(($2 - 1)) count=1 conv=notrunc status=none ||
 		give_up "page $2 of $1 is overwritten"
 }
