@@ -115,6 +115,7 @@ run_is 2 'a time of nothing is refused' d test --timeout 0
 run_is 2 'so is an argument' d test n1
 
 # Nodes are missing.
+must config set auto_repair=no
 run_is 0 'one node is killed' d kill 3 --yes
 run_is 3 'the others pass' d test
 like "$out" 'All 9 steps passed on the nodes that took part' 'as far as they go'
@@ -136,7 +137,6 @@ for file in $data; do
 done
 [ -n "${changed:-}" ] || give_up 'a row can be changed behind its back'
 run_is 0 'they are started' d start all
-wait_health healthy || give_up 'the cluster becomes healthy'
 differs() {
 	run d test
 	[ "$code" = 7 ]

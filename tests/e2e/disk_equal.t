@@ -4,8 +4,9 @@
 . "$(dirname "$0")/lib.sh"
 
 make_cluster c --nodes 3
+# The short run shares the machine with other tests, whose load must not cause an election.
 for node in 1 2 3; do
-	set_key "$node" raft election_ms 3000
+	[ -n "${THOROUGH:-}" ] || set_key "$node" raft election_ms 3000
 done
 must start all
 must_write 'CREATE TABLE t(x)'

@@ -335,7 +335,7 @@ make_cluster() { # NAME [FLAG...]
 	[ "$code" = 0 ] || give_up 'drover init makes a cluster'
 	find "$C" -name agent.ini -exec sed -i "s/^#segment_mb = .*/segment_mb = $SEGMENT_MB/" {} +
 	# Hundreds of nodes need no reserves, and tests copy their directories. Earlier releases lack the key.
-	[ "$STATISTICS" = yes ] || [ "$DROVER_AGENT" != "$DROVERD" ] ||
+	[ "$STATISTICS" = yes ] || [ "${DROVER_AGENT:-$DROVERD}" != "$DROVERD" ] ||
 		find "$C" -name agent.ini -exec sed -i "s/^#reserve_mb = .*/reserve_mb = 0/" {} +
 	[ "$STATISTICS" = yes ] || find "$C" -name agent.ini -exec sed -i "s/^#statistics = .*/statistics = no/" {} +
 	[ -z "${MYSQL_LOOPS:-}" ] ||
