@@ -3,7 +3,7 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-SEGMENT_MB=1
+SEGMENT_MB=1 DAMAGES=yes
 start_cluster c --nodes 1
 must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY, v TEXT)'
 must_write "INSERT INTO t WITH RECURSIVE n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n
@@ -54,5 +54,24 @@ run d fault list
 is "$out" 'no faults are injected' 'nothing is left to expire'
 run d fault add 1 zero-page 1000 in log
 like "$code $out$err" '^1 .*changed only [0-9]+ of 1000 pages' 'too few pages are an error'
+must kill all --yes
+
+make_cluster three --nodes 3
+set_key 3 node damage_faults yes
+must start all
+must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(1)'
+verify_ok 'three nodes agree'
+must restart 3 --yes
+must fault add 3 lose-write 100
+must_write 'UPDATE t SET x = 2'
+wait_for 60 sql_gives 2 'SELECT x FROM t' 3 --read stale
+must restart 3 --yes
+is_repaired() {
+	run d verify
+	log_has 3 'repaired namespace main'
+}
+holds 'a node that has lost writes is repaired' until_true 60 is_repaired
+holds 'and has them again' until_true 60 sql_gives 2 'SELECT x FROM t' 3 --read stale
+verify_ok 'like the others'
 
 finish
