@@ -20,6 +20,7 @@ const char *fitness_reason(enum fitness rank)
 	case FITNESS_UNUSABLE:
 		return "copy of a database is damaged";
 	case FITNESS_TIGHT:
+		return "disk is nearly full";
 	case FITNESS_FULL:
 		return "disk is full";
 	case FITNESS_STALLED:

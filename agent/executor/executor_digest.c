@@ -319,6 +319,12 @@ int executor_digest_begin(struct executor *s, uint64_t index, struct err *e)
 		rc = reader_snapshot_open(w->reader, dir, ids[i], &snapshot, &seen, e);
 		if (rc == ERR_CORRUPT)
 			store_note_error(s->store, ids[i], e);
+		/* Lost writes can leave a file that seems to be older, or empty. */
+		if ((rc == 0 || rc == ERR_NOT_FOUND) &&
+		    store_check_applied(s->store, ids[i], seen, e)) {
+			reader_snapshot_free(snapshot);
+			rc = ERR_CORRUPT;
+		}
 		/* After a restart, entries are applied again that the files already contain. */
 		if (rc == 0 && seen > index) {
 			reader_snapshot_free(snapshot);

@@ -59,16 +59,15 @@ must kill all --yes
 make_cluster three --nodes 3
 set_key 3 node damage_faults yes
 must start all
-must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(1)'
+must_write 'CREATE TABLE t(x); CREATE TABLE later(x); INSERT INTO t VALUES(1)'
 verify_ok 'three nodes agree'
-must restart 3 --yes
-must fault add 3 lose-write 100
+must fault add 3 lose-write 10
 must_write 'UPDATE t SET x = 2'
-wait_for 60 sql_gives 2 'SELECT x FROM t' 3 --read stale
-must restart 3 --yes
+# The loss shows when later writes have reused the WAL.
 is_repaired() {
+	must_write 'INSERT INTO later VALUES(1)'
 	run d verify
-	log_has 3 'repaired namespace main'
+	log_has 3 'repaired namespace'
 }
 holds 'a node that has lost writes is repaired' until_true 60 is_repaired
 holds 'and has them again' until_true 60 sql_gives 2 'SELECT x FROM t' 3 --read stale

@@ -3,6 +3,7 @@
 #include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
 #include "agent/store/online/online.h"
+#include "agent/store/online/request.h"
 #include "agent/store/transaction/inspect.h"
 #include "common/clock.h"
 #include "common/thread.h"
@@ -28,6 +29,7 @@ struct preparation {
 	struct blob *script;
 	uint32_t group;
 	uint64_t ns, index, request;
+	bool vacuums;
 	atomic_uint owners; /* the thread, the job, and the outstanding calls */
 	atomic_bool job_is_gone, killed;
 	json_t *row; /* for change_inspect(); guarded by the list's lock, as is `progress` */
@@ -78,17 +80,19 @@ void change_call(struct service *svc, struct rpc_call *take_call)
 		return;
 	}
 	struct executor *executor = svc->executors->of[group];
-	if (executor_applied(executor) >= index)
+	bool is_behind = executor_applied(executor) < index;
+	if (!is_behind)
 		store_online_ask(executor_store(executor), ns, script, verb, 0, &progress);
-	uint8_t works = is_working(progress.state);
-	rpc_reply(take_call, 0, slice_of(&works, 1));
+	const uint8_t response[] = {is_working(progress.state), is_behind};
+	rpc_reply(take_call, 0, slice_of(response, sizeof response));
 }
 
 static void on_answer(void *other, int status, struct slice body)
 {
 	struct other *o = other;
+	bool will_work = o->of->vacuums && body.n > 1 && body.p[1];
 
-	atomic_store(&o->works, status == 0 && body.n > 0 && body.p[0]);
+	atomic_store(&o->works, status == 0 && body.n > 0 && (body.p[0] || will_work));
 	atomic_store(&o->asked, false);
 	release(o->of);
 }
@@ -281,6 +285,7 @@ static struct preparation *preparation_new(struct job *job)
 	p->service = svc;
 	p->group = job->group;
 	p->ns = job->ns;
+	p->vacuums = online_is_vacuum(&job->sql);
 	p->index = executor_applied(svc->executors->of[job->group]);
 	p->request = store_online_request(&job->sql);
 	p->row = inspect_request(&job->request, job->ns);

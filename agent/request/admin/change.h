@@ -4,7 +4,8 @@
  * A thread asks this node and the other members every POLL_MS, which also renews their leases. When
  * they are ready, it submits the request again. It does not wait for members that are unreachable,
  * behind in the log or have failed; nor for longer than it took this node, or 10 s if that is more.
- * Those members execute the change when they apply it.
+ * Those members execute the change when they apply it. A VACUUM has no entry, so it also waits for
+ * members that are behind.
  *
  * No time limit applies. The deadline of this node's own clients is extended. Others get ERR_BUSY
  * with REASON_SCHEMA_CHANGE_RUNNING before theirs, and send the request again; so does a client

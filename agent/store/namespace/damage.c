@@ -131,6 +131,29 @@ bool store_note_damaged_page(struct store *s, const struct layer_damage *found)
 	return true;
 }
 
+int damage_check_applied(struct namespace *ns, uint64_t applied, struct err *e)
+{
+	pthread_mutex_lock(&ns->store->lock);
+	uint64_t durable = ns->durable;
+	pthread_mutex_unlock(&ns->store->lock);
+	if (applied >= durable)
+		return 0;
+	return err_because(e, ERR_CORRUPT, REASON_DAMAGED, NULL,
+			   "it had entry %llu, but now ends at %llu: it or its WAL has lost data",
+			   (unsigned long long)durable, (unsigned long long)applied);
+}
+
+int store_check_applied(struct store *s, uint64_t id, uint64_t applied, struct err *e)
+{
+	struct namespace *ns = state_find(s, id);
+
+	if (!ns || damage_check_applied(ns, applied, e) == 0)
+		return 0;
+	const struct damage d = damage_of(DAMAGE_LOST, e);
+	store_note_damage(s, id, &d);
+	return ERR_CORRUPT;
+}
+
 void store_clear_damage(struct store *s, uint64_t id, enum damage_kind kind)
 {
 	struct namespace *ns = state_find(s, id);

@@ -77,6 +77,8 @@ void store_note_damage(struct store *s, uint64_t ns, const struct damage *d);
 void store_note_error(struct store *s, uint64_t ns, const struct err *e);
 /* The same for a report of layer.h. false: it is about none of the store's namespaces. */
 bool store_note_damaged_page(struct store *s, const struct layer_damage *d);
+/* Store's thread. ERR_CORRUPT: a file that ends at this entry has lost durable commits. */
+int store_check_applied(struct store *s, uint64_t ns, uint64_t applied, struct err *e);
 /* Ends a finding of this kind that a later check has refuted, unless the copy is stopped. */
 void store_clear_damage(struct store *s, uint64_t ns, enum damage_kind kind);
 /* The copy has the digest of a majority. `agreed`: as in copy_status, if of all voters; else 0. */
@@ -89,6 +91,8 @@ int store_save_copies(struct store *s, struct err *e);
 
 /* --- for the store itself --- */
 
+/* The same as store_check_applied(), without recording the finding. */
+int damage_check_applied(struct namespace *ns, uint64_t applied, struct err *e);
 /* Takes over what group.db has recorded, after the files have been found. */
 int damage_load(struct store *s, struct err *e);
 /* The same as store_save_copies(), and records a durable index that is not 0. */

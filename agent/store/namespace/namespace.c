@@ -224,19 +224,12 @@ static int check_recovery(struct namespace *ns, struct err *e)
 	struct connection *c = &ns->connection;
 	int64_t tables = 0, applied = 0;
 
-	pthread_mutex_lock(&ns->store->lock);
-	uint64_t durable = ns->durable;
-	pthread_mutex_unlock(&ns->store->lock);
 	if (connection_int(c, "SELECT count(*) FROM sqlite_schema WHERE name='drover_meta'", 0,
 			   &tables, e) ||
 	    (tables && (wal_tail_check(c, e) ||
 			connection_int(c, "SELECT applied FROM drover_meta", 0, &applied, e))))
 		return e->code;
-	if ((uint64_t)applied >= durable)
-		return 0;
-	return err_because(e, ERR_CORRUPT, REASON_DAMAGED, NULL,
-			   "it had entry %llu, but now ends at %lld: it or its WAL has lost data",
-			   (unsigned long long)durable, (long long)applied);
+	return damage_check_applied(ns, (uint64_t)applied, e);
 }
 
 static int set_up(struct namespace *ns, struct err *e)

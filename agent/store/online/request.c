@@ -32,7 +32,7 @@ static bool may_be_online(const struct namespace *ns, const struct store_request
 	       script_find_table(r->sql, ret_table) && !temporary_is(slice_str(ret_table));
 }
 
-static bool begins_with_vacuum(const struct sql_request *q)
+bool online_is_vacuum(const struct sql_request *q)
 {
 	struct sql_statement first = sql_first_statement(q);
 
@@ -49,8 +49,8 @@ static void clear_script(struct store_request *r)
 bool online_continues_vacuum(struct namespace *ns, struct store_request *r)
 {
 	if (r->change == CHANGE_PREPARED)
-		return begins_with_vacuum(r->sql);
-	if (!ns->online.change || !begins_with_vacuum(r->sql))
+		return online_is_vacuum(r->sql);
+	if (!ns->online.change || !online_is_vacuum(r->sql))
 		return false;
 	clear_script(r);
 	return online_script_of(ns, store_online_request(r->sql), &r->script);
@@ -99,7 +99,7 @@ int online_admit(struct namespace *ns, struct store_request *r, bool first, stru
 	int code = 0;
 
 	o->draft = NULL;
-	if (ns->store->node.flush && r->sql->mode != SQL_READ && begins_with_vacuum(r->sql)) {
+	if (ns->store->node.flush && r->sql->mode != SQL_READ && online_is_vacuum(r->sql)) {
 		o->table[0] = 0;
 		admit_vacuum(ns, r);
 		return 0;

@@ -24,6 +24,7 @@ struct online_run {
 		checks; /* the texts of foreign key checks, each with its NUL, for the new table */
 };
 
+bool online_is_vacuum(const struct sql_request *q);
 /* Whether this is a VACUUM whose work has begun. Its plan must not count as outdated: the work
  * would start again after every schema change, and might never end. */
 bool online_continues_vacuum(struct namespace *ns, struct store_request *r);

@@ -169,8 +169,9 @@ int budget_admit(struct run *run, struct err *e)
 		r->needs_flush = true;
 		return err_set(e, ERR_BUSY, "deferred until its need of disk space is known");
 	}
-	if (!grows && (b->scarce || usable < b->scarce_bytes) &&
-	    r->space_waits < BUDGET_WAITS_MAX) {
+	/* The log is returned during the first wait, but a WAL may be held for longer. */
+	unsigned waits = b->owed_bytes > 0 ? BUDGET_WAITS_MAX : 1;
+	if (!grows && (b->scarce || usable < b->scarce_bytes) && r->space_waits < waits) {
 		r->space_waits++;
 		r->needs_flush = r->awaits_space = true;
 		return err_set(e, ERR_BUSY, "deferred until disk space has been returned");

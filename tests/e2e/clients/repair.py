@@ -119,9 +119,10 @@ def lose_write(node, row):
 
 
 def a_write_is_lost():
-    lose_write(2, 2000)
     with repaired(2):
-        eventually(lambda: "DIFFERS" in cluster.run("verify", allowed=(0, 3, 7)), True)
+        lose_write(2, 2000)
+        # The node may have found it already, by repeating the last comparison at its start.
+        cluster.run("verify", allowed=(0, 3, 7))
     check("a lost write is repaired after verify has found it",
           cluster.native("SELECT n FROM t WHERE id = 2000", "main", 2, "--read", "stale"), [(2,)])
     check("repeated damage blames the disk", "replace" in await_problem(2, "disk_failing")["remedy"], True)
