@@ -6,6 +6,7 @@
 #include "common/clock.h"
 #include "common/invariant.h"
 #include "common/log.h"
+#include "agent/store/run/budget.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
 #include "agent/base/fatal.h"
@@ -97,6 +98,22 @@ static void settle(struct executor *s, uint64_t index, bool changed)
 		executor_flush_now(s);
 }
 
+/* false: the executor is stalled until a checkpoint has returned some. */
+static bool has_space(struct executor *s)
+{
+	if (s->unchecked_bytes < BUDGET_APPLY_BYTES || store_is_unfinished(s->store))
+		return true;
+	if (budget_is_near(s->store)) {
+		executor_flush_now(s);
+		if (s->stalled_until_ms == 0 && budget_awaits_checkpoint(s->store))
+			s->stalled_until_ms = clock_mono_ms() + DISK_BUDGET_STEP_MS;
+		if (s->stalled_until_ms != 0)
+			return false;
+	}
+	s->unchecked_bytes = 0;
+	return true;
+}
+
 /* Applies a range of the log, or sets `undecided`. */
 static void apply_from_log(struct executor *s, uint64_t to)
 {
@@ -123,7 +140,8 @@ static void apply_from_log(struct executor *s, uint64_t to)
 	s->undecided = n == 0;
 	if (s->undecided)
 		atomic_store(&s->undecided_commit, s->commit);
-	for (size_t i = 0; i < n && rc == 0; i++) {
+	for (size_t i = 0; i < n && rc == 0 && has_space(s); i++) {
+		s->unchecked_bytes += entries[i].data ? entries[i].data->size_bytes : 0;
 		rc = apply_entry(s, &entries[i], &e);
 		if (rc == 0)
 			settle(s, entries[i].index,

@@ -2,6 +2,7 @@
 
 #include "agent/base/problems.h"
 #include "agent/node/log_repair.h"
+#include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
 #include "agent/wal/damage.h"
 #include "common/clock.h"
@@ -124,16 +125,31 @@ static void add_damaged(struct service *svc, uint64_t *beyond)
 	}
 }
 
-/* On a leader, the last entry that all members have. A snapshot needs space on both sides. */
+static bool is_well(const struct neighbour *others, size_t n, uint32_t id)
+{
+	for (size_t i = 0; i < n; i++)
+		if (others[i].id == id)
+			return others[i].stops == 0;
+	return false;
+}
+
+/* The last entry that no member needs. A snapshot takes space on both sides, so a follower too
+ * keeps the log for a member that has stopped, as long as its own reserve lasts. */
 static uint64_t replicated_index(struct service *svc, uint32_t group)
 {
+	struct neighbour others[NEIGHBOURS_MAX];
+	size_t others_n = neighbours_list(svc->neighbours, others);
 	uint64_t index = UINT64_MAX;
 	struct core_view v;
 
 	service_view(svc, group, &v);
-	for (unsigned i = 0; v.role == RAFT_LEADER && i < v.members_n; i++)
-		if (v.members[i] != svc->conf->id && v.match[i] < index)
-			index = v.match[i];
+	for (unsigned i = 0; !svc->replica && i < v.members_n; i++) {
+		bool well = is_well(others, others_n, v.members[i]);
+		if (v.members[i] == svc->conf->id || (!well && svc->executors->budget.exhausted))
+			continue;
+		uint64_t has = v.role == RAFT_LEADER ? v.match[i] : well ? UINT64_MAX : 0;
+		index = has < index ? has : index;
+	}
 	return index;
 }
 

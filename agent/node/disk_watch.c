@@ -81,7 +81,6 @@ static int64_t free_bytes(const struct service *svc)
 	return bytes < INT64_MAX / 2 ? (int64_t)bytes : INT64_MAX / 2;
 }
 
-/* At most, every frame of a WAL is a new page. */
 static int64_t owed_bytes(const struct service *svc)
 {
 	uint64_t bytes = 0;
@@ -89,7 +88,7 @@ static int64_t owed_bytes(const struct service *svc)
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
 		struct store_stats s;
 		store_stats(executor_store(svc->executors->of[g]), &s);
-		bytes += s.sqlite_wal_bytes;
+		bytes += s.owed_bytes;
 	}
 	return (int64_t)bytes;
 }
@@ -191,6 +190,7 @@ static void publish(struct watch *w, const struct limits *l, int64_t left)
 	b->scarce = w->tight || b->usable_bytes < l->scarce_bytes;
 	/* A copy must not make the node tight. */
 	b->spare_bytes = b->stop_bytes + b->log_bytes + (w->tight ? 0 : l->tight_bytes);
+	b->exhausted = w->tight && b->usable_bytes < l->tight_bytes;
 	b->stopped = w->low;
 	b->measured = true;
 }
@@ -208,7 +208,8 @@ static void look(struct watch *w)
 	w->budget->owed_bytes = owed_bytes(svc);
 	follow_tight(w, &l);
 	int64_t left = free_bytes(svc);
-	follow_low(w, left);
+	/* Or the log would take the space that a checkpoint needs before it can return any. */
+	follow_low(w, left > w->budget->owed_bytes ? left - w->budget->owed_bytes : 0);
 	publish(w, &l, left);
 	if (left >= BALLAST_ROOM_BYTES && disk_reserve_held(dir, BALLAST) == 0)
 		disk_reserve_make(dir, BALLAST, DISK_BALLAST_BYTES, NULL);

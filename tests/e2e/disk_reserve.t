@@ -175,7 +175,7 @@ run_is 0 'most rows are deleted' delete_in_batches 'id > 0'
 run m "$f" 'OPTIMIZE TABLE big'
 like "$code $out" '^0 .*status.OK' 'then OPTIMIZE fits'
 on '1 2 3' unfill
-holds 'and the reserves return' until_true 60 on '1 2 3' has_reserve
+wait_for 60 on '1 2 3' has_reserve
 holds 'the cluster is healthy' wait_health healthy
 holds 'and grows' until_true 60 grows
 verify_ok 'all nodes hold the same'

@@ -25,8 +25,9 @@ enum disk_growth {
 /* All zeros: nothing is measured, and there is no limit. */
 struct disk_budget {
 	atomic_bool measured;
-	atomic_bool scarce;  /* the node is returning log segments and SQLite's WALs */
-	atomic_bool stopped; /* it accepts no write at all */
+	atomic_bool scarce;    /* the node is returning log segments and SQLite's WALs */
+	atomic_bool exhausted; /* little is left of its reserve */
+	atomic_bool stopped;   /* it accepts no write at all */
 	_Atomic enum disk_growth growth;
 	_Atomic int64_t usable_bytes; /* free, less the next three, at the last measurement */
 	_Atomic int64_t stop_bytes;   /* free space that no write may use */

@@ -4,6 +4,7 @@
 #include "agent/store/schema/automerge.h"
 #include "agent/store/schema/gate.h"
 #include "agent/store/sqlite/layer.h"
+#include "agent/store/sqlite/frames.h"
 #include "agent/store/sqlite/wal_tail.h"
 #include "common/clock.h"
 #include "common/disk_wait.h"
@@ -103,9 +104,12 @@ static int on_wal(void *ctx, sqlite3 *db, const char *name, int pages)
 {
 	struct namespace *ns = ctx;
 	uint64_t bytes = (uint64_t)pages * (4096 + 24);
+	struct frames wal;
+	bool located = frames_locate(&wal, db, NULL) == 0;
 
 	(void)name;
 	pthread_mutex_lock(&ns->store->lock);
+	ns->pages_bytes = located ? (uint64_t)wal.pages * wal.page_bytes : UINT64_MAX;
 	bool restarted = bytes < ns->wal_bytes;
 	ns->wal_bytes = bytes;
 	pthread_mutex_unlock(&ns->store->lock);

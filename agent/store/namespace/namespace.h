@@ -143,9 +143,10 @@ struct namespace
 	uint64_t log_kept_for_repair;	    /* the same (repair/replacement.h) */
 	uint64_t flushes, synced;	    /* commits so far; commits that are durable */
 	uint64_t wal_bytes, data_bytes;
-	bool wal_is_empty;  /* its file was truncated by the last checkpoint */
-	uint64_t out_bytes; /* bytes of the WAL that the system was told to write (write_out.c) */
-	unsigned pins;	    /* snapshots that still need its current state */
+	uint64_t pages_bytes; /* the size of the file once it has all that the WAL has */
+	bool wal_is_empty;    /* its file was truncated by the last checkpoint */
+	uint64_t out_bytes;   /* bytes of the WAL that the system was told to write (write_out.c) */
+	unsigned pins;	      /* snapshots that still need its current state */
 	/* Open transactions that read a snapshot, and whether new ones must wait because a
 	 * checkpoint waits for the last of them to end. */
 	unsigned views;

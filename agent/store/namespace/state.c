@@ -242,8 +242,12 @@ void store_stats(struct store *s, struct store_stats *ret_stats)
 	pthread_mutex_lock(&s->lock);
 	struct store_stats stats = s->stats;
 	for (size_t i = 0; i < s->namespaces_n; i++) {
-		stats.sqlite_wal_bytes += s->namespaces[i]->wal_bytes;
-		stats.data_bytes += s->namespaces[i]->data_bytes;
+		const struct namespace *ns = s->namespaces[i];
+		uint64_t growth =
+			ns->pages_bytes > ns->data_bytes ? ns->pages_bytes - ns->data_bytes : 0;
+		stats.sqlite_wal_bytes += ns->wal_bytes;
+		stats.data_bytes += ns->data_bytes;
+		stats.owed_bytes += growth < ns->wal_bytes ? growth : ns->wal_bytes;
 	}
 	pthread_mutex_unlock(&s->lock);
 	*ret_stats = stats;

@@ -29,6 +29,7 @@ struct store_stats {
 	uint64_t requests, rows_captured, rows_applied, rows_resumed;
 	uint64_t flushes, rewinds, duplicates, failed;
 	uint64_t sqlite_wal_bytes, data_bytes;
+	uint64_t owed_bytes; /* by which checkpoints will enlarge the files, at most */
 };
 
 void store_stats(struct store *s, struct store_stats *ret_stats);

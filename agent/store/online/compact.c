@@ -17,6 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define SPACE_WAITS 20
 #define SYNC_BYTES (2u << 20) /* syncing more at once would delay the log's syncs */
 #define CACHE_KIB (32u << 10)
 #define OFFER_AFTER_US 50000 /* a round of catching up that is so short leaves little */
@@ -323,9 +324,15 @@ int compact_check_space(struct worker *w, uint64_t used_bytes, struct err *e)
 		return e->code;
 	uint64_t spare_bytes = b && b->measured ? (uint64_t)b->spare_bytes : WORKER_SPARE_BYTES;
 	uint64_t bytes = used_bytes + used_bytes / 8 + spare_bytes;
-	unsigned long long need_mib = (bytes >> 20) + 1,
-			   free_mib = disk_space(w->ns->store->disk, dir) >> 20;
+	unsigned long long need_mib = (bytes >> 20) + 1, free_mib;
 
+	/* The node may be about to return the log and the WAL of the DELETEs before this. */
+	for (unsigned waits = b && b->scarce ? SPACE_WAITS : 0;; waits--) {
+		free_mib = disk_space(w->ns->store->disk, dir) >> 20;
+		if (free_mib >= need_mib || waits == 0)
+			break;
+		usleep(DISK_BUDGET_STEP_MS * 1000);
+	}
 	if (free_mib >= need_mib)
 		return 0;
 	return err_set(

@@ -142,6 +142,14 @@ static void note_wal_written(struct namespace *ns)
 	pthread_mutex_unlock(&ns->store->lock);
 }
 
+static uint64_t flushed_wal_bytes(struct store *s)
+{
+	struct store_stats stats;
+
+	store_stats(s, &stats);
+	return stats.sqlite_wal_bytes;
+}
+
 int budget_admit(struct run *run, struct err *e)
 {
 	struct namespace *ns = run->ns;
@@ -170,7 +178,7 @@ int budget_admit(struct run *run, struct err *e)
 		return err_set(e, ERR_BUSY, "deferred until its need of disk space is known");
 	}
 	/* The log is returned during the first wait, but a WAL may be held for longer. */
-	unsigned waits = b->owed_bytes > 0 ? BUDGET_WAITS_MAX : 1;
+	unsigned waits = flushed_wal_bytes(ns->store) > 0 ? BUDGET_WAITS_MAX : 1;
 	if (!grows && (b->scarce || usable < b->scarce_bytes) && r->space_waits < waits) {
 		r->space_waits++;
 		r->needs_flush = r->awaits_space = true;
@@ -194,6 +202,24 @@ int budget_admit_step(struct run *run, struct err *e)
 	int64_t usable = free_bytes(s) - b->stop_bytes;
 	run->r->lacks_space = bytes > usable;
 	return bytes > usable ? refuse_size(s, bytes, usable, e) : 0;
+}
+
+bool budget_is_near(const struct store *s)
+{
+	const struct disk_budget *b = s->o.budget;
+
+	return b && b->measured && b->usable_bytes < FAR_BYTES;
+}
+
+bool budget_awaits_checkpoint(struct store *s)
+{
+	const struct disk_budget *b = s->o.budget;
+	struct store_stats stats;
+
+	store_stats(s, &stats);
+	int64_t owed = (int64_t)stats.owed_bytes;
+	return owed > 0 &&
+	       free_bytes(s) < b->stop_bytes + (owed > b->owed_bytes ? owed : b->owed_bytes);
 }
 
 bool budget_wants_rollback(const struct namespace *ns)

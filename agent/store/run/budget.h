@@ -33,6 +33,13 @@ int budget_admit(struct run *run, struct err *e);
 /* The same for a step of a transaction, which is never deferred. */
 int budget_admit_step(struct run *run, struct err *e);
 
+/* A follower applies what others have admitted. Near the limit it should flush after each
+ * BUDGET_APPLY_BYTES of log, and then pause while a checkpoint is awaited: a WAL that takes the
+ * space by which its file must grow could never be emptied. */
+#define BUDGET_APPLY_BYTES (1u << 20)
+bool budget_is_near(const struct store *s);
+bool budget_awaits_checkpoint(struct store *s);
+
 /* Pages stay dirty when SQLite rolls back to a savepoint, and the next flush writes them. Returns
  * whether there is too little space for that, so that SQLite's transaction should be rolled back
  * whole, and its other changes applied again. */
