@@ -101,17 +101,13 @@ static void settle(struct executor *s, uint64_t index, bool changed)
 /* false: the executor is stalled until a checkpoint has returned some. */
 static bool has_space(struct executor *s)
 {
-	if (s->unchecked_bytes < BUDGET_APPLY_BYTES || store_is_unfinished(s->store))
+	if (!s->awaits_checkpoint && !budget_wants_flush(s->store, s->unflushed_bytes))
 		return true;
-	if (budget_is_near(s->store)) {
-		executor_flush_now(s);
-		if (s->stalled_until_ms == 0 && budget_awaits_checkpoint(s->store))
-			s->stalled_until_ms = clock_mono_ms() + DISK_BUDGET_STEP_MS;
-		if (s->stalled_until_ms != 0)
-			return false;
-	}
-	s->unchecked_bytes = 0;
-	return true;
+	executor_flush_now(s);
+	s->awaits_checkpoint = budget_awaits_checkpoint(s->store);
+	if (s->awaits_checkpoint && s->stalled_until_ms == 0)
+		s->stalled_until_ms = clock_mono_ms() + DISK_BUDGET_STEP_MS;
+	return s->stalled_until_ms == 0;
 }
 
 /* Applies a range of the log, or sets `undecided`. */
@@ -141,7 +137,7 @@ static void apply_from_log(struct executor *s, uint64_t to)
 	if (s->undecided)
 		atomic_store(&s->undecided_commit, s->commit);
 	for (size_t i = 0; i < n && rc == 0 && has_space(s); i++) {
-		s->unchecked_bytes += entries[i].data ? entries[i].data->size_bytes : 0;
+		s->unflushed_bytes += entries[i].data ? entries[i].data->size_bytes : 0;
 		rc = apply_entry(s, &entries[i], &e);
 		if (rc == 0)
 			settle(s, entries[i].index,

@@ -46,7 +46,7 @@ void executor_flush_now(struct executor *s)
 	s->costs_us[0] = s->flushed_us - s->held_us;
 	s->held_us = 0;
 	if (rc == 0) {
-		s->unflushed_us = 0;
+		s->unflushed_us = s->unflushed_bytes = 0;
 		atomic_store(&s->flushed_shown, s->applied);
 	}
 }

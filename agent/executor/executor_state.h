@@ -144,7 +144,8 @@ struct executor {
 	unsigned inflight_n;
 	bool taken_back; /* the store has none of inflight: they are applied from the log */
 	uint64_t stalled_until_ms; /* no disk space or memory: try again then; 0: all is well */
-	uint64_t unchecked_bytes;  /* of log that was applied since the disk space was checked */
+	uint64_t unflushed_bytes;  /* of the entries that were applied from the log */
+	bool awaits_checkpoint;	   /* budget_awaits_checkpoint() */
 	uint64_t space_wait_us;	   /* no entry begins before: agent/store/run/budget.h */
 	bool fence; /* a barrier or large batch is in progress: nothing new until it is applied */
 	uint64_t late_ms; /* last check of their deadlines; 0: there is nothing to check */

@@ -125,16 +125,8 @@ static void add_damaged(struct service *svc, uint64_t *beyond)
 	}
 }
 
-static bool is_well(const struct neighbour *others, size_t n, uint32_t id)
-{
-	for (size_t i = 0; i < n; i++)
-		if (others[i].id == id)
-			return others[i].stops == 0;
-	return false;
-}
-
-/* The last entry that no member needs. A snapshot takes space on both sides, so a follower too
- * keeps the log for a member that has stopped, as long as its own reserve lasts. */
+/* The last entry that no member needs. A snapshot takes space on both sides, and any voter may be
+ * the next leader. A member that has stopped counts only as long as this node's reserve lasts. */
 static uint64_t replicated_index(struct service *svc, uint32_t group)
 {
 	struct neighbour others[NEIGHBOURS_MAX];
@@ -144,10 +136,14 @@ static uint64_t replicated_index(struct service *svc, uint32_t group)
 
 	service_view(svc, group, &v);
 	for (unsigned i = 0; !svc->replica && i < v.members_n; i++) {
-		bool well = is_well(others, others_n, v.members[i]);
-		if (v.members[i] == svc->conf->id || (!well && svc->executors->budget.exhausted))
+		const struct neighbour *o = others;
+		while (o < others + others_n && o->id != v.members[i])
+			o++;
+		bool responds = o < others + others_n;
+		if (v.members[i] == svc->conf->id ||
+		    (svc->executors->budget.exhausted && (!responds || o->stops)))
 			continue;
-		uint64_t has = v.role == RAFT_LEADER ? v.match[i] : well ? UINT64_MAX : 0;
+		uint64_t has = v.role == RAFT_LEADER ? v.match[i] : responds ? o->synced[group] : 0;
 		index = has < index ? has : index;
 	}
 	return index;

@@ -126,7 +126,8 @@ static void follow_tight(struct watch *w, const struct limits *l)
 	if (w->tight)
 		w->tight = usable < l->reserve_bytes + l->scarce_bytes;
 	else
-		w->tight = left < LOW_OVER_BYTES || now_ms >= w->enough_ms + RETURN_MS;
+		w->tight = left - w->budget->owed_bytes < LOW_OVER_BYTES ||
+			   now_ms >= w->enough_ms + RETURN_MS;
 	if (w->tight)
 		disk_reserve_release(svc->conf->data, RESERVE);
 	else

@@ -22,7 +22,7 @@ struct live_stats {
 	struct node *node;
 	pthread_t thread;
 	struct hist interval; /* only for the thread, like look_us */
-	uint64_t look_us;     /* when to ping, ask and check again */
+	uint64_t look_us;     /* when to ping and check again */
 	struct checkup checkup;
 	struct member_watch members;
 	pthread_mutex_t lock; /* guards the following fields */
@@ -62,11 +62,11 @@ static uint64_t beat(struct live_stats *p)
 	uint64_t now_us = clock_mono_us();
 
 	end_interval(p);
+	neighbours_ask(n->service.neighbours);
 	/* A beat that comes a little early must not wait for the next one. */
 	if (now_us + WATCHED_US / 2 >= p->look_us) {
 		p->look_us = now_us + LOOK_US;
 		peers_ping(n->service.peers);
-		neighbours_ask(n->service.neighbours);
 		member_watch_round(&p->members, &n->service);
 		checkup(&p->checkup);
 		json_t *status = status_object(&n->service, STATUS_MOVING);
@@ -74,7 +74,7 @@ static uint64_t beat(struct live_stats *p)
 		json_decref(status);
 	}
 	if (!n->rpc || !rpc_has_subscribers(n->rpc, "pulse"))
-		return UNWATCHED_US;
+		return n->executors.budget.scarce ? WATCHED_US : UNWATCHED_US;
 	publish(n);
 	return WATCHED_US;
 }

@@ -303,8 +303,13 @@ int wal_prepare(struct wal *w, struct err *e)
 		/* No new spare may be created while the last one is about to be renamed. */
 		while (w->rolling || w->reserving)
 			pthread_cond_wait(&w->changed, &w->lock);
-		if (!w->spare && !atomic_load(&w->dead))
+		if (!w->spare && !w->recycled && atomic_load(&w->disk_low)) {
+			w->full = true;
+			rc = err_set(&why, ERR_DISK_FULL,
+				     "the disk has no space for another segment");
+		} else if (!w->spare && !atomic_load(&w->dead)) {
 			rc = reserve_locked(w, true, &why);
+		}
 		wal_unlock(w);
 	}
 	if (rc == 0)

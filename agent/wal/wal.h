@@ -25,7 +25,8 @@
  * appends. The rest of the current segment is enough for hard states and compaction marks.
  * ERR_DISK_FULL is the only error that is not final: nothing is lost, and the call may be repeated.
  * Before that, the caller may report that the disk is nearly full (wal_disk_low): wal_takes() is
- * then false, and the node accepts only what other leaders replicate.
+ * then false, and the node accepts only what other leaders replicate. No further segment is
+ * reserved, because the databases need that space before any log can be removed.
  *
  * Threads: wal_stage and wal_compact: one thread (the core loop); wal_sync: one thread (the
  * writer); wal_prepare: one thread; all others: any, but the memory that wal_group() lends is valid

@@ -108,7 +108,8 @@ stays_refused() {
 	while sql "$(rows big 1000 900)"; do
 		((++batches < 100)) || give_up 'the rows take disk space'
 	done
-	[[ $code = 1 && $err =~ disk ]] || give_up 'only a lack of space fails an INSERT'
+	# 6: it was sent to two leaders. The count below shows that neither has executed it.
+	[[ $code = [16] && $err =~ disk ]] || give_up 'only a lack of space fails an INSERT'
 	[[ $err =~ $way_out ]] && { on '1 2' is_tight || on '1 3' is_tight || on '2 3' is_tight; }
 }
 holds 'INSERTs fill the disks of a majority' until_true 60 stays_refused
@@ -179,10 +180,10 @@ wait_for 60 on '1 2 3' has_reserve
 holds 'the cluster is healthy' wait_health healthy
 holds 'and grows' until_true 60 grows
 verify_ok 'all nodes hold the same'
-never_stopped() { # NODE: since the restart
-	! sed -n '/SIGTERM/,$p' "$C/node$1/droverd.log" | grep 'is full'
+never_ran_out() { # NODE: since the restart
+	! sed -n '/SIGTERM/,$p' "$C/node$1/droverd.log" | grep 'database or disk is full'
 }
-holds 'no node ran out of space meanwhile' on '1 2 3' never_stopped
+holds 'no node ran out of space meanwhile' on '1 2 3' never_ran_out
 
 # --- a leader with space, and followers without ---
 

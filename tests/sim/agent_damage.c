@@ -157,7 +157,7 @@ static void misplace(struct process *p, const char *path, uint32_t group, const 
 {
 	char other[PATH_BYTES];
 	uint8_t page[PAGE_BYTES];
-	struct spot from;
+	struct spot from = {0};
 	uint64_t ns = 0;
 
 	if (world_chance(p->world, 700) || !choose(p, group, &ns, other))
@@ -175,7 +175,7 @@ static void misplace(struct process *p, const char *path, uint32_t group, const 
 static void damage_file(struct process *p, uint32_t group, const char *path)
 {
 	struct world *w = p->world;
-	struct spot s;
+	struct spot s = {0};
 
 	if (!(world_chance(w, 500) && choose_frame(p, path, &s)) && !choose_page(p, path, &s))
 		return;

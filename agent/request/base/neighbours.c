@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define ASK_MS 2000
+#define ASK_SCARCE_MS 200
 #define ANSWER_MS 2000
 #define FRESH_MS 8000	/* how long an answer is used */
 #define UNUSED_MS 60000 /* then an on-demand connection is closed */
@@ -36,7 +37,7 @@ struct on_demand {
 
 struct neighbours {
 	struct service *service;
-	uint64_t ask_ms;
+	uint64_t asked_ms;
 	pthread_mutex_t lock, conns_lock;
 	struct slot slots[NEIGHBOURS_MAX]; /* id 0: unused */
 	struct on_demand *on_demand;	   /* guarded by conns_lock */
@@ -111,6 +112,9 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 		const json_t *at = json_array_get(groups, i);
 		json_int_t entries = json_integer_value(json_object_get(at, "lag_entries"));
 		double ms = json_number_value(json_object_get(at, "lag_ms"));
+		uint64_t group = json_field_count(at, "group");
+		if (group < WAL_GROUPS_MAX)
+			nb->synced[group] = json_field_count(at, "synced");
 		if (entries > 0 && (uint64_t)entries > nb->lag_entries)
 			nb->lag_entries = (uint64_t)entries;
 		nb->lag_ms = ms > nb->lag_ms ? ms : nb->lag_ms;
@@ -286,9 +290,10 @@ void neighbours_ask(struct neighbours *nb)
 	struct member_row *rows;
 	size_t rows_n;
 
-	if (now_ms < nb->ask_ms || member_list_all(svc->members, &rows, &rows_n) < 0)
+	if (now_ms < nb->asked_ms + (svc->executors->budget.scarce ? ASK_SCARCE_MS : ASK_MS) ||
+	    member_list_all(svc->members, &rows, &rows_n) < 0)
 		return;
-	nb->ask_ms = now_ms + ASK_MS;
+	nb->asked_ms = now_ms;
 	close_one_unused(nb, now_ms);
 	for (size_t i = 0; i < rows_n; i++) {
 		bool leads = rows[i].role == MEMBER_VOTER || rows[i].role == MEMBER_LEARNER;

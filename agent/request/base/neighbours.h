@@ -10,6 +10,7 @@
 #ifndef DROVER_AGENT_REQUEST_BASE_NEIGHBOURS_H
 #define DROVER_AGENT_REQUEST_BASE_NEIGHBOURS_H
 
+#include "agent/wal/wal.h"
 #include "common/buf.h"
 #include "common/config/conf.h"
 #include "common/err.h"
@@ -24,7 +25,8 @@ struct neighbours;
 struct service;
 
 int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e);
-/* Asks the members that are due; call it about once a second. */
+/* Asks the members if that is due; call it about once a second. While disk space is scarce, it is
+ * due several times a second. */
 void neighbours_ask(struct neighbours *nb);
 /* Sends a request to the same members, and ignores their responses. nb may be NULL. */
 void neighbours_send(struct neighbours *nb, unsigned method, struct slice body);
@@ -42,6 +44,7 @@ struct neighbour {
 	unsigned stops, warns;
 	bool disk_tight; /* agent/node/disk_watch.h */
 	uint64_t disk_free_bytes;
+	uint64_t synced[WAL_GROUPS_MAX]; /* the end of each group's log */
 	/* If it belongs to another cluster: its incarnation id, and the only field besides `id`. */
 	uint64_t foreign;
 	uint32_t replicas[CONF_NODES_MAX]; /* the ids of those that follow it, then zeros */

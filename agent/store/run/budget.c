@@ -142,14 +142,6 @@ static void note_wal_written(struct namespace *ns)
 	pthread_mutex_unlock(&ns->store->lock);
 }
 
-static uint64_t flushed_wal_bytes(struct store *s)
-{
-	struct store_stats stats;
-
-	store_stats(s, &stats);
-	return stats.sqlite_wal_bytes;
-}
-
 int budget_admit(struct run *run, struct err *e)
 {
 	struct namespace *ns = run->ns;
@@ -177,8 +169,8 @@ int budget_admit(struct run *run, struct err *e)
 		r->needs_flush = true;
 		return err_set(e, ERR_BUSY, "deferred until its need of disk space is known");
 	}
-	/* The log is returned during the first wait, but a WAL may be held for longer. */
-	unsigned waits = flushed_wal_bytes(ns->store) > 0 ? BUDGET_WAITS_MAX : 1;
+	/* Each try executes the write again. */
+	unsigned waits = cost.bytes < b->scarce_bytes ? BUDGET_WAITS_MAX : 1;
 	if (!grows && (b->scarce || usable < b->scarce_bytes) && r->space_waits < waits) {
 		r->space_waits++;
 		r->needs_flush = r->awaits_space = true;
@@ -204,11 +196,16 @@ int budget_admit_step(struct run *run, struct err *e)
 	return bytes > usable ? refuse_size(s, bytes, usable, e) : 0;
 }
 
-bool budget_is_near(const struct store *s)
+bool budget_wants_flush(struct store *s, uint64_t log_bytes)
 {
 	const struct disk_budget *b = s->o.budget;
+	uint64_t rows = 0;
 
-	return b && b->measured && b->usable_bytes < FAR_BYTES;
+	if (!b || !b->measured || b->usable_bytes > FAR_BYTES || s->unfinished)
+		return false;
+	for (size_t i = 0; b->scarce && i < s->namespaces_n; i++)
+		rows += s->namespaces[i]->rows;
+	return log_bytes + rows * PAGE_BYTES >= SMALL_BYTES / 2;
 }
 
 bool budget_awaits_checkpoint(struct store *s)
@@ -218,8 +215,9 @@ bool budget_awaits_checkpoint(struct store *s)
 
 	store_stats(s, &stats);
 	int64_t owed = (int64_t)stats.owed_bytes;
-	return owed > 0 &&
-	       free_bytes(s) < b->stop_bytes + (owed > b->owed_bytes ? owed : b->owed_bytes);
+	return stats.sqlite_wal_bytes > 0 &&
+	       free_bytes(s) < b->stop_bytes + 2 * SMALL_BYTES +
+				       (owed > b->owed_bytes ? owed : b->owed_bytes);
 }
 
 bool budget_wants_rollback(const struct namespace *ns)

@@ -33,11 +33,10 @@ int budget_admit(struct run *run, struct err *e);
 /* The same for a step of a transaction, which is never deferred. */
 int budget_admit_step(struct run *run, struct err *e);
 
-/* A follower applies what others have admitted. Near the limit it should flush after each
- * BUDGET_APPLY_BYTES of log, and then pause while a checkpoint is awaited: a WAL that takes the
- * space by which its file must grow could never be emptied. */
-#define BUDGET_APPLY_BYTES (1u << 20)
-bool budget_is_near(const struct store *s);
+/* A follower applies whatever others have admitted. If its WAL took the space by which the file
+ * must grow, it could never be emptied. So near the limit it flushes in small steps, and then
+ * pauses for as long as a checkpoint is awaited. `log_bytes` were applied since the last step. */
+bool budget_wants_flush(struct store *s, uint64_t log_bytes);
 bool budget_awaits_checkpoint(struct store *s);
 
 /* Pages stay dirty when SQLite rolls back to a savepoint, and the next flush writes them. Returns

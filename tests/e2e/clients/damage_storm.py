@@ -63,7 +63,7 @@ def read_stale(node):
         rows, = run(session, f"SELECT id, n, v FROM t WHERE id >= {first} ORDER BY id LIMIT 300")
         if not isinstance(rows, list):
             wrong.append((node, rows))
-        elif [row[0] for row in rows] != list(range(first, first + 300)) or not all(is_right(*r) for r in rows):
+        elif [row[0] for row in rows] != [*range(first, first + 300)] or not all(is_right(*r) for r in rows):
             wrong.append((node, first))
 
 
@@ -109,7 +109,9 @@ check(f"the nodes have repaired themselves ({total} times)", total > 0, True)
 await_agreement()
 model = [(row, len(history) - 1, history[-1] * REPEATS) for row, history in enumerate(histories)]
 check("every node has the model's rows",
-      [cluster.native("SELECT id, n, v FROM t ORDER BY id", "main", node) == model for node in NODES], [True] * 4)
+      [cluster.native("SELECT id, n, v FROM t ORDER BY id", "main", node) == model for node in NODES],
+      [True] * 4)
 check("so has a backup", backed_up_rows(1) == model, True)
 cluster.run("backup", "now")
-check("the continuous backup passes its verification", bool(cluster.run("backup", "verify", repository)), True)
+check("the continuous backup passes its verification",
+      bool(cluster.run("backup", "verify", repository)), True)

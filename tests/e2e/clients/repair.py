@@ -80,7 +80,8 @@ def two_nodes_are_scrubbed():
     damage(3, 2400)
     with repaired(2, 3):
         configure("scrub_mb", 50)
-    check("the scrubber finds damage that nobody reads", ["found damage" in log(n) for n in (2, 3)], [True] * 2)
+    check("the scrubber finds damage that nobody reads",
+          ["found damage" in log(n) for n in (2, 3)], [True] * 2)
 
 
 def the_operator_repairs():
@@ -94,13 +95,15 @@ def the_operator_repairs():
     await_problem(3, "damaged")
     check("the node is still isolated after a restart", health(3), 503)
     check_error("it gives no snapshot", attempt(cluster.run, "snapshot", 3, "--group", 1), "damaged")
-    check_error("and does not become the leader", attempt(cluster.run, "transfer", 3, "--group", 1), "damaged")
+    check_error("and does not become the leader",
+                attempt(cluster.run, "transfer", 3, "--group", 1), "damaged")
     cluster.run("stop", 2, "--yes")
     check("it still votes", eventually(lambda: proxy.connect()("INSERT INTO other.u VALUES (1)"), 1), 1)
     cluster.run("start", 2)
     check("it has not repaired itself", repairs(3), before)
     check_error("repair asks first", attempt(cluster.run, "repair", 3), "exit code 8")
-    check_error("an unknown namespace is named", attempt(cluster.run, "repair", 3, "-d", "nope", "--yes"), "nope")
+    check_error("an unknown namespace is named",
+                attempt(cluster.run, "repair", 3, "-d", "nope", "--yes"), "nope")
     check("drover repair replaces the copy", json.loads(cluster.run("repair", 3, "--yes", "--json")),
           {"node": "n3", "repaired": ["main"]})
     check("then nothing is left", "knows of no damage" in cluster.run("repair", 3), True)
