@@ -10,6 +10,10 @@
 #define FIELD_BYTES 8
 #define TRAILER_WORDS (CHECKSUM_RESERVED_BYTES / 4)
 
+/* The same hash, with the widest vector instructions that the processor has. Only some builds of
+ * the library have it. */
+XXH64_hash_t XXH3_64bits_dispatch(const void *bytes, size_t n) __attribute__((weak));
+
 struct checksum_file checksum_file_of(const char *path, uint32_t page_bytes)
 {
 	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
@@ -25,9 +29,10 @@ static uint32_t checksum_at(const struct checksum_file *f)
 static uint64_t compute(const struct checksum_file *f, uint32_t number, const uint8_t *page)
 {
 	uint32_t position = htobe32(number);
+	uint64_t contents = XXH3_64bits_dispatch ? XXH3_64bits_dispatch(page, checksum_at(f))
+						 : XXH3_64bits(page, checksum_at(f));
 
-	return htobe64(XXH3_64bits(page, checksum_at(f)) ^
-		       XXH3_64bits_withSeed(&position, sizeof position, f->name));
+	return htobe64(contents ^ XXH3_64bits_withSeed(&position, sizeof position, f->name));
 }
 
 bool checksum_is_lock_page(uint32_t page_bytes, uint32_t number)
