@@ -6,8 +6,9 @@
 
 #define WRITES_PER_S 200
 #define PAGE_BYTES 4096
-#define DAMAGED_PAGE 1000 /* it has part of one of the first rows */
-#define PATIENCE_MS 600000
+#define DAMAGED_PAGE 1000
+#define READ_ALL "SELECT max(substr(value, -1)) > '' FROM bench_keys"
+#define PATIENCE_MS 120000
 #define METHOD "a page of the leader's file is zeroed; 200 writes of 8 KiB per second meanwhile"
 
 static int zero_page(struct bench *b, uint32_t node, unsigned number)
@@ -40,16 +41,13 @@ static int count_damaged(struct bench *b, uint32_t node)
 
 static int read_and_await_repair(struct bench *b, struct load *l, uint32_t node, struct figure *f)
 {
-	static const char *const read[] = {
-		"sql",
-		"--read",
-		"linearizable",
-		"-e",
-		"SELECT max(hex(value)) > '' FROM bench_keys WHERE key < 20000",
-		NULL};
+	char name[16];
+	const char *const read[] = {"sql", "--statement-time", "1m", "-e", READ_ALL, name, NULL};
 	uint64_t began_ms = clock_mono_ms();
 	bool found = false;
 	pid_t pid;
+
+	snprintf(name, sizeof name, "n%u", node);
 	int rc = bench_drover(b, read, &pid), damaged = 0;
 
 	while (!rc && (damaged = count_damaged(b, node)) >= 0 && (damaged || !found)) {
