@@ -20,6 +20,8 @@ static int read_on(struct database_scrub *d, struct store *store, uint64_t max_b
 
 	if (rc == 1)
 		return 0;
+	if (rc < 0)
+		store_note_error(store, d->copy.ns, e);
 	if (rc == 0 && d->copy.damage.kind == DAMAGE_PAGE && d->file.pages > 0)
 		store_clear_damage(store, d->copy.ns, DAMAGE_PAGE);
 	database_scrub_end(d);
