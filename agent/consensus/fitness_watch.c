@@ -12,6 +12,7 @@
 #define STALLED_MS 2500 /* an executor reports it every second */
 #define REPEAT_MS 1000
 #define PAUSE_FIRST_MS 500u
+#define CAUSE_MS ((FITNESS_SECONDS - 2) * 1000) /* a shorter lead cannot have made it slow */
 #define PAUSE_MAX_MS 16000u
 #define FOLLOWERS_HEAR_MS 3000 /* each other only by a ping every second */
 
@@ -190,7 +191,11 @@ static void give_way(struct loop *l, struct core_now t, uint32_t group, enum fit
 	struct fitness_attempt *a = &w->attempts[group];
 	struct election *election = &l->elections[group];
 	struct fitness_view v;
+	struct core_view own_view;
 
+	loop_view(l, group, &own_view);
+	if (own_view.role != RAFT_LEADER)
+		w->followed_ms[group] = t.now_ms;
 	if (own == FITNESS_FIT || t.now_ms > a->next_ms + 4 * PAUSE_MAX_MS)
 		*a = (struct fitness_attempt){0};
 	if (own == FITNESS_FIT || t.now_ms < a->next_ms || !look(l, group, &v))
@@ -212,7 +217,7 @@ static void give_way(struct loop *l, struct core_now t, uint32_t group, enum fit
 	if (a->pause_ms > PAUSE_MAX_MS)
 		a->pause_ms = PAUSE_MAX_MS;
 	a->next_ms = t.now_ms + a->pause_ms;
-	if (own == FITNESS_SLOW) {
+	if (own == FITNESS_SLOW && t.now_ms >= w->followed_ms[group] + CAUSE_MS) {
 		pthread_mutex_lock(&w->lock);
 		fitness_disk_gave_way(&w->disk);
 		pthread_mutex_unlock(&w->lock);
