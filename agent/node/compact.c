@@ -117,7 +117,7 @@ static void add_damaged(struct service *svc, uint64_t *beyond)
 
 	if (!svc->conf->auto_repair || !wal_damaged(svc->wal, &damage))
 		return;
-	bool may_ship = clock_mono_ms() < damage.found_ms + LOG_REPAIR_SHIP_MS;
+	bool may_ship = !*svc->stopping && clock_mono_ms() < damage.found_ms + LOG_REPAIR_SHIP_MS;
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
 		uint64_t last = damage.last_index[g];
 		if (last > beyond[g] && !(may_ship && shipped_index(svc, g) < last))

@@ -8,6 +8,9 @@
 #include "common/log.h"
 
 #include <stdio.h>
+#include <unistd.h>
+
+#define POLL_US 50000
 
 static void keep_segment(struct service *svc, const struct err *why)
 {
@@ -59,10 +62,22 @@ void log_repair_step(struct log_repair *r, struct node *n)
 		"%s", damage.why.text);
 	if (!repairs)
 		return;
+	for (uint32_t g = 0; *svc->stopping && g < svc->groups_n; g++) /* they hold the log */
+		snapshot_source_discard(snapshots_source(svc->snapshots), g);
 	wal_seal_damaged(svc->wal);
 	wal_writer_kick(n->writer);
 	if (!r->given_up && clock_mono_ms() >= damage.found_ms + LOG_REPAIR_MS) {
 		unusable_request(UNUSABLE_LOG, &damage.why);
 		r->given_up = true;
 	}
+}
+
+void log_repair_await(struct node *n)
+{
+	uint64_t until_ms = clock_mono_ms() + LOG_REPAIR_STOP_MS;
+	struct wal_damage damage;
+
+	while (n->service.conf->auto_repair && wal_damaged(n->service.wal, &damage) &&
+	       clock_mono_ms() < until_ms)
+		usleep(POLL_US);
 }

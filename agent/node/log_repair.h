@@ -17,6 +17,7 @@
 
 #define LOG_REPAIR_SHIP_MS 10000
 #define LOG_REPAIR_MS 120000
+#define LOG_REPAIR_STOP_MS 8000
 
 struct node;
 
@@ -28,5 +29,8 @@ struct log_repair {
 
 /* Call it about once a second. The compaction itself is done by compact.h. */
 void log_repair_step(struct log_repair *r, struct node *n);
+/* For the thread that stops the node, which could not start with that log by itself. The repair
+ * then waits for no backup or snapshot. */
+void log_repair_await(struct node *n);
 
 #endif

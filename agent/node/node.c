@@ -1,6 +1,7 @@
 #include "agent/node/node.h"
 
 #include "agent/base/fatal.h"
+#include "agent/node/log_repair.h"
 #include "agent/consensus/recover.h"
 #include "agent/members/identity.h"
 #include "agent/members/preferences.h"
@@ -539,5 +540,6 @@ void node_stop(struct node *n)
 	}
 	if (node_leads(n))
 		log_warn("raft", "no node took over leadership in time");
+	log_repair_await(n);
 	node_end(n);
 }

@@ -133,11 +133,20 @@ must config set auto_repair=yes
 holds 'with it, even a single node repairs its log' until_true 60 has_records 1 1
 must restart 1 --yes
 holds 'and keeps its rows' has_rows 1 1000
+insert 1000
+must backup enable "$WORK/repository"
+has_problem_or_records() { has_problem 1 log_damaged || has_records 1 2; }
+must fault add 1 zero-page 1 in log
+scrub_now
+wait_for 60 has_problem_or_records
+run_is 0 'a stop finishes the repair first' d restart 1 --yes
+holds 'with all rows' has_rows 1 2000
 must stop 1 --yes
+repairs=$(records 1)
 damage_log 1
 run_agent "$C/node1/agent.ini"
 is "$code" 1 'a single node cannot start with a damaged log'
 like "${err//$'\n'/ }" '\.seg is damaged at byte 4096.* no other voter.*drover restore' 'and names the restore'
-is "$(records 1) $(find "$C/node1/data" -name unusable)" '1 ' 'nothing was changed'
+is "$(records 1) $(find "$C/node1/data" -name unusable)" "$repairs " 'nothing was changed'
 
 finish
