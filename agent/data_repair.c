@@ -77,7 +77,8 @@ static void log_remedy(const struct err *obstacle)
 		log_error("repair",
 			  "this node has not repaired itself, because %s. Nothing was changed. %s"
 			  "when all other voters run with intact data, empty %s, except for "
-			  "offline/, and start the node; see droverd(8)",
+			  "chunks/ and offline/, and start the node. If a majority is damaged, see "
+			  "'A majority is lost for good' in drover-runbooks(7)",
 			  obstacle->text,
 			  obstacle->code == ERR_BUSY ? "Start it again when that has changed. To "
 						       "repair it by hand: "

@@ -231,7 +231,7 @@ void quarantine_check(const struct agent_conf *conf, const struct disk *disk,
 	struct names all = list(disk, root);
 	pthread_mutex_unlock(&lock);
 	for (size_t i = 0; i < all.n; i++)
-		repairs += is_record(all.of[i]) &&
+		repairs += is_record(all.of[i]) && !strstr(all.of[i], QUARANTINE_INTACT) &&
 			   now_s() - time_of(all.of[i]) < QUARANTINE_FAILING_DAYS * 86400;
 	free(all.of);
 	if (repairs < QUARANTINE_FAILING_REPAIRS)

@@ -30,7 +30,8 @@ static int apply_mark(struct executor *s, const struct wal_entry *entry, struct 
 		return rc;
 
 	rc = store_flush(s->store, 0, e);
-	if (rc == 0 && executor_digest_begin(s, index, &why) < 0)
+	if (rc == 0 && executor_digest_begin(s, index, &why) < 0 &&
+	    why.code != ERR_REFUSED) /* a restart applies old barriers again */
 		log_warn("store", "%s: no digest at %llu: %s", s->name, (unsigned long long)index,
 			 why.text);
 	return rc;

@@ -34,8 +34,7 @@ void executor_refuse_damaged(struct executor *s, struct job *take_job)
 	if (loop_is_last_resort(s->all->loop, s->group))
 		job_fail(take_job, ERR_CORRUPT,
 			 "the database is damaged on %s, and no other node can take over; see "
-			 "'drover "
-			 "status'",
+			 "'drover status'",
 			 s->all->conf->name);
 	else
 		job_fail(take_job, ERR_NOT_LEADER,

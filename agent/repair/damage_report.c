@@ -62,17 +62,25 @@ static void put_remedy(const struct service *svc, const struct mender *m, const 
 	uint32_t others[RAFT_PEERS_MAX];
 	bool self_votes;
 	bool alone = member_call_voters(svc, others, &self_votes) == 0;
+	bool unproven =
+		hold == HOLD_UNPROVEN || (hold == HOLD_NONE && m->failure.code == ERR_REFUSED);
 
 	if (alone)
 		snprintf(ret_text, PROBLEM_TEXT_MAX,
 			 "no other voter has a copy; restore the namespace from a backup with "
-			 "'drover "
-			 "restore', see 'A damaged database' in drover-troubleshooting(7)");
-	else if (hold == HOLD_UNPROVEN || (hold == HOLD_NONE && m->failure.code == ERR_REFUSED))
+			 "'drover restore', see 'A damaged database' in drover-troubleshooting(7)");
+	else if (unproven && f->copy.damage.kind == DAMAGE_MISMATCH)
+		snprintf(
+			ret_text, PROBLEM_TEXT_MAX,
+			"a write does not fit this copy, and it may be the leader's that is wrong; "
+			"'drover repair %s' discards this copy; to keep it instead, see "
+			"'Damaged databases' in droverd(8)",
+			node);
+	else if (unproven)
 		snprintf(ret_text, PROBLEM_TEXT_MAX,
-			 "it is not proven which copy is right; if the others are, run 'drover "
-			 "repair "
-			 "%s'; see 'Nodes have different data' in drover-troubleshooting(7)",
+			 "it is not proven which copy is right; if the others are, run "
+			 "'drover repair %s'; see 'Nodes have different data' in "
+			 "drover-troubleshooting(7)",
 			 node);
 	else if (hold == HOLD_TURNED_OFF)
 		snprintf(ret_text, PROBLEM_TEXT_MAX, "auto_repair is off; run 'drover repair %s'",
@@ -80,8 +88,7 @@ static void put_remedy(const struct service *svc, const struct mender *m, const 
 	else if (m->failure.code == ERR_NOT_FOUND)
 		snprintf(ret_text, PROBLEM_TEXT_MAX,
 			 "no voter gives an intact copy (%.120s); start one that has it, or "
-			 "restore the "
-			 "namespace from a backup with 'drover restore'",
+			 "restore the namespace from a backup with 'drover restore'",
 			 m->failure.text);
 	else if (m->failure.code)
 		snprintf(ret_text, PROBLEM_TEXT_MAX,

@@ -18,6 +18,11 @@ static int check_copy(struct store *store, uint64_t ns, bool forced, struct err 
 
 	if (!store_copy_status(store, ns, &c))
 		return err_set(e, ERR_NOT_FOUND, "it has no copy");
+	if (c.damage.kind == DAMAGE_MISMATCH)
+		return err_set(
+			e, ERR_CORRUPT,
+			"its copy ends before an entry that does not fit it; to go back to that "
+			"state, see 'Damaged databases' in droverd(8)");
 	if (c.stopped || (c.damage.kind && !(forced && c.damage.kind == DAMAGE_DIFFERS)))
 		return err_set(e, ERR_CORRUPT, "its copy is damaged too");
 	if (c.lacks_checksums && !c.agreed && !forced)
@@ -104,7 +109,9 @@ static int open_copy(struct donor *d, struct service *svc, const json_t *request
 		return e->code;
 	if (only_probe) {
 		executor_flush_soon(svc->executors->of[group]);
-		buf_put_text(response, "{}");
+		struct copy_status c = {0};
+		store_copy_status(store_of(svc, (uint32_t)group), ns, &c);
+		buf_printf(response, "{\"agreed\":%s}", c.agreed ? "true" : "false");
 		return 0;
 	}
 	struct donor_session *s = find_session(d, 0);

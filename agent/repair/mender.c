@@ -201,8 +201,10 @@ static int read_order(struct service *svc, const json_t *request, struct transfe
 		     !member_list_find(svc->members, (uint32_t)from, &source) ||
 		     (source.role != MEMBER_VOTER && source.role != MEMBER_LEARNER)))
 		return err_set(e, ERR_INVALID, "the source must be another voter or a learner");
-	*ret_goal =
-		(struct transfer_goal){.group = row.group, .ns = row.id, .from = (uint32_t)from};
+	*ret_goal = (struct transfer_goal){.group = row.group,
+					   .ns = row.id,
+					   .from = (uint32_t)from,
+					   .seems_intact = !copy.damage.kind};
 	snprintf(ret_goal->why, sizeof ret_goal->why, "namespace %.64s: replaced on request%s%s",
 		 name, copy.damage.kind ? "; " : "", copy.damage.text);
 	return 0;

@@ -3,7 +3,7 @@
  * A copy is replaced automatically, unless auto_repair is off, if:
  *   - a checksum or SQLite shows that it is damaged, and one voter's copy is intact;
  *   - a committed entry does not fit it, all members have the same libraries, and a majority of the
- *     voters has applied that entry without damage;
+ *     voters has applied that entry to copies that have agreed with all since they were copied;
  *   - its digest differs, and that is proven to be its own fault (crosscheck.h).
  * Otherwise it may be the only right one, and waits for an admin's order.
  *

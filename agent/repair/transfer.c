@@ -90,15 +90,26 @@ static int no_source(const struct transfer *t, unsigned intact_n, struct err *e)
 		if (t->probes[i].error.code && t->probes[named].error.code != ERR_STALE)
 			named = i;
 	if (!t->probes[named].error.code)
-		return err_set(e, ERR_REFUSED, "the intact voters are no majority");
+		return err_set(e, ERR_REFUSED,
+			       "no majority has a copy that all voters once shared");
 	int code = blame(t, t->voters[named], &t->probes[named].error, e);
 	return code == ERR_STALE ? code : (e->code = intact_n ? ERR_REFUSED : ERR_NOT_FOUND);
+}
+
+/* Otherwise its copy may stem from the one that is in question. */
+static bool has_agreed(struct member_call *probe)
+{
+	json_t *response = member_call_response(probe);
+	bool agreed = json_is_true(json_object_get(response, "agreed"));
+
+	json_decref(response);
+	return agreed;
 }
 
 static int survey(struct transfer *t, struct err *e)
 {
 	unsigned needed = t->goal.needs_majority ? (t->voters_n + t->self_votes) / 2 + 1 : 1;
-	unsigned intact_n = 0;
+	unsigned intact_n = 0, witnesses_n = 0;
 	uint32_t source = 0;
 	struct core_view v;
 
@@ -109,10 +120,11 @@ static int survey(struct transfer *t, struct err *e)
 		if (t->probes[i].error.code)
 			continue;
 		intact_n++;
+		witnesses_n += !t->goal.needs_majority || has_agreed(&t->probes[i]);
 		if (!source || source == v.leader)
 			source = t->voters[i];
 	}
-	if (intact_n < needed)
+	if (witnesses_n < needed)
 		return no_source(t, intact_n, e);
 	t->source = source;
 	t->state = TRANSFER_OPENING;
@@ -263,7 +275,7 @@ static int install(struct transfer *t, uint64_t *deadline_ms)
 {
 	const struct service *svc = t->context->svc;
 	uint64_t now_ms = clock_mono_ms();
-	char name[32];
+	char name[64];
 	struct err e;
 
 	if (now_ms < t->again_ms ||
@@ -271,7 +283,8 @@ static int install(struct transfer *t, uint64_t *deadline_ms)
 		*deadline_ms = now_ms + INSTALL_AGAIN_MS;
 		return 1;
 	}
-	snprintf(name, sizeof name, "group-%u-ns-%" PRIu64, t->goal.group, t->goal.ns);
+	snprintf(name, sizeof name, "group-%u-ns-%" PRIu64 "%s", t->goal.group, t->goal.ns,
+		 t->goal.seems_intact ? QUARANTINE_INTACT : "");
 	if (!t->keep_dir[0] &&
 	    quarantine_open(svc->conf, disk_of(t), name, t->goal.why, t->keep_dir, &e)) {
 		log_warn("store", "cannot keep the damaged file: %s", e.text);

@@ -115,7 +115,7 @@ static int replace_all(struct repair_run *r, struct err *e)
 /* Returns the exit code if the repair is not to be done, else EXIT_DONE. */
 static int consent(const struct repair_run *r)
 {
-	const char *source = r->source ? r->source->name : "an intact voter";
+	const char *source = r->source ? r->source->name : "a voter that reports no damage";
 	size_t n = json_array_size(r->wanted);
 
 	for (size_t i = 0; i < n && r->cli->dry_run; i++)

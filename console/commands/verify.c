@@ -178,10 +178,9 @@ static void print_verdict(struct cli *cli, const struct verdict *v, const struct
 	if (v->differs)
 		printf("The nodes' data DIFFERS.\n"
 		       "'drover status' says whether it is being repaired; see 'Nodes have "
-		       "different data' in "
-		       "drover-troubleshooting(7).\n");
+		       "different data' in drover-troubleshooting(7).\n");
 	else if (v->missing)
-		printf("The nodes that answered hold the same data; not all answered.\n");
+		printf("No difference was found, but not every node could be compared.\n");
 	else
 		printf("All nodes hold the same data.\n");
 }

@@ -119,9 +119,13 @@ static int hear_out(struct rig *g, pid_t pid, int in, uint32_t kill_after)
 /* The log's entries bring the killed store to where a healthy one is. */
 static void check_and_begin_anew(struct rig *g)
 {
+	uint64_t held;
+	struct err e;
+
 	rig_reopen(g, &g->leader, g->leader_dir);
 	assert_true(store_replay_from(g->leader) <= g->log_n + 1);
 	rig_replay(g, g->leader, store_replay_from(g->leader), g->log_n);
+	assert_int_equal(store_held(g->leader, &held, &e), 0); /* opens all files, as a node does */
 	rig_undamaged(g->leader);
 	rig_replay(g, g->follower, 1, g->log_n);
 	if (g->log_n > 0)
