@@ -41,4 +41,17 @@ bool fitness_watch_is_fit(struct loop *l);
 /* The best voter for a group that this node gives up; 0: none can take over. */
 raft_id fitness_watch_successor(struct loop *l, struct core_now t, uint32_t group);
 
+/* --- for any thread; none of these waits for a disk --- */
+
+/* As fitness_disk_sample. Returns whether the disk is fit, slow or hung. */
+enum fitness loop_disk_waited(struct loop *l, uint32_t wait_ms);
+/* An executor cannot write for now. Repeat it every second while that lasts. */
+void loop_stalled(struct loop *l);
+/* The rank of the fittest other voter. One that needs a snapshot is absent. */
+enum fitness loop_best_other(struct loop *l, uint32_t group);
+/* Whether this node leads the group, and no voter that could take over is fitter. */
+bool loop_is_last_resort(struct loop *l, uint32_t group);
+/* Why a voter would not keep the group, as fitness_reason; NULL: no reason is known. */
+const char *loop_why_unfit(struct loop *l, uint32_t group, raft_id id);
+
 #endif

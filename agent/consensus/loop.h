@@ -131,18 +131,6 @@ void loop_snapshot_received(struct loop *l, uint32_t group, uint64_t index, uint
 void loop_pinned(struct loop *l, uint32_t group, struct store_snapshot *take_pinned,
 		 const struct err *why);
 
-/* Fitness to lead (fitness_watch.h). Any thread; none of these waits for a disk. */
-/* As fitness_disk_sample. Returns whether the disk is fit, slow or hung. */
-enum fitness loop_disk_waited(struct loop *l, uint32_t wait_ms);
-/* An executor cannot write for now. Repeat it every second while that lasts. */
-void loop_stalled(struct loop *l);
-/* The rank of the fittest other voter. One that needs a snapshot is absent. */
-enum fitness loop_best_other(struct loop *l, uint32_t group);
-/* Whether this node leads the group, and no voter that could take over is fitter. */
-bool loop_is_last_resort(struct loop *l, uint32_t group);
-/* Why a voter would not keep the group, as fitness_reason; NULL: no reason is known. */
-const char *loop_why_unfit(struct loop *l, uint32_t group, raft_id id);
-
 /* Hands over leadership of every group led here, and takes over none from then on; returns at
  * once. */
 void loop_retire(struct loop *l);

@@ -1,5 +1,6 @@
 #include "agent/executor/executor_state.h"
 
+#include "agent/consensus/fitness_watch.h"
 #include "agent/members/namespace_list.h"
 #include "agent/snapshot/place.h"
 #include "agent/store/transaction/frozen.h"

@@ -2,6 +2,7 @@
 #include "agent/executor/executor_state.h"
 
 #include "agent/base/fatal.h"
+#include "agent/consensus/fitness_watch.h"
 #include "agent/members/namespace_list.h"
 
 enum copy_state executor_copies(struct executor *s)

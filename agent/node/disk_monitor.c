@@ -1,6 +1,7 @@
 #include "agent/node/disk_monitor.h"
 
 #include "agent/base/log_queue.h"
+#include "agent/consensus/fitness_watch.h"
 #include "agent/node/disk_faults.h"
 #include "agent/node/node.h"
 #include "common/clock.h"

@@ -1,5 +1,6 @@
 #include "agent/repair/damage_report.h"
 
+#include "agent/consensus/fitness_watch.h"
 #include "common/log.h"
 
 #include <inttypes.h>

@@ -1,5 +1,6 @@
 #include "agent/request/answer.h"
 
+#include "agent/consensus/fitness_watch.h"
 #include "agent/members/features.h"
 #include "agent/members/namespace_list.h"
 #include "agent/request/admin/change.h"

@@ -345,10 +345,10 @@ static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 			code = 0;
 		}
 	}
-	/* Sync the directory first: a synced file whose name is not synced would be lost in a power
-	 * failure, and the log would not be applied to it again. */
 	if (r.safe <= store_durable(s))
 		r.safe = 0;
+	/* Sync the directory first: a synced file whose name is not synced would be lost in a power
+	 * failure, and the log would not be applied to it again. */
 	if (!code && (r.safe || advances)) {
 		code = s->disk->sync_dir(s->disk->ctx, s->dir, e);
 		if (!code) {

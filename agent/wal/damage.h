@@ -44,4 +44,15 @@ struct wal_scrub {
 int wal_scrub(struct wal *w, struct wal_scrub *at, uint64_t budget_bytes, uint64_t *bytes,
 	      struct err *e);
 
+/* --- for the log itself --- */
+
+struct segment;
+
+/* Returns ERR_CORRUPT with REASON_DAMAGED. wal_found_damage also marks the segment, which
+ * the caller has pinned. */
+int wal_damage_error(const struct wal *w, uint64_t sequence, uint64_t offset, const char *what,
+		     struct err *e);
+int wal_found_damage(struct wal *w, struct segment *s, uint64_t offset, const char *what,
+		     struct err *e);
+
 #endif

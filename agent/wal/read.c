@@ -1,5 +1,6 @@
 #include "agent/wal/wal_state.h"
 
+#include "agent/wal/damage.h"
 #include "common/crc32c.h"
 #include "common/mark.h"
 

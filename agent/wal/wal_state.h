@@ -181,13 +181,6 @@ int wal_vouch(struct wal *w, bool sync, struct err *e);
 /* read.c: ends a reader's use of a segment. */
 void wal_unpin(struct wal *w, struct segment *s);
 
-/* damage.c: returns ERR_CORRUPT with REASON_DAMAGED. wal_found_damage also marks the segment, which
- * the caller has pinned. */
-int wal_damage_error(const struct wal *w, uint64_t sequence, uint64_t offset, const char *what,
-		     struct err *e);
-int wal_found_damage(struct wal *w, struct segment *s, uint64_t offset, const char *what,
-		     struct err *e);
-
 /* recovery.c: reads the directory's files into a new log and prepares it for appending. */
 int wal_recover(struct wal *w, struct err *e);
 

@@ -88,7 +88,7 @@ for statement in "SELECT $call" "SELECT \`DROVER_check_table\`('main', 'plain')"
 	"CREATE TABLE w(a TEXT DEFAULT ($call))" "CREATE INDEX w ON plain(($call))" \
 	"CREATE TRIGGER w AFTER INSERT ON plain BEGIN SELECT $call; END"; do
 	run d sql -e "$statement"
-	like "$code $err" '^[1-9] .*is internal' "refused: $statement"
+	like "$code $err" '^8 .*is internal' "refused: $statement"
 	[[ $statement = *TRIGGER* ]] ||
 		like "$(as bea 2 "$statement")" 'ERROR (1305|1235|1[0-9]+ .*(is internal|drover_check_table))' \
 			'also over MySQL'

@@ -1,6 +1,7 @@
 /* The life of a simulated node: it is started, stepped, paused, stopped, killed, loses its power or
  * its data. */
 #include "agent/base/fatal.h"
+#include "agent/consensus/fitness_watch.h"
 #include "agent/request/base/service.h"
 #include "agent/request/forward.h"
 #include "common/clock.h"

@@ -1,6 +1,7 @@
 #include "agent/request/base/placement.h"
 
 #include "agent/consensus/balancer.h"
+#include "agent/consensus/fitness_watch.h"
 #include "agent/members/preferences.h"
 #include "agent/request/base/service.h"
 #include "agent/sql/command.h"
