@@ -88,7 +88,7 @@ is_sound() { # NAME NAMESPACE: reads every page of the only node, also after a r
 	holds "$1 has the right row" until_true 60 sql_gives new 'SELECT s FROM t' -d "$2"
 	must backup "$C/copy-$2/"
 	run d status
-	like_without "$out" 'n1 leads|n1: ' 'damaged|differs' 'and no damage'
+	like_without "$out" 'n1 +[0-9]+ +leader' 'damaged|differs' 'and no damage'
 	unlike "$(<"$C/node1/droverd.log")" 'damaged' 'nor any report of it'
 }
 make_cluster from_files --nodes 1
