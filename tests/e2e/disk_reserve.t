@@ -192,6 +192,8 @@ on "$followers" fill
 holds 'two followers use their reserves' until_true 60 on "$followers" is_tight
 holds 'so the leader refuses growth' until_true 60 is_refused "too many voters are $way_out"
 run_is 0 'but not a DELETE' d sql -e 'DELETE FROM small WHERE id > 1000'
+run_is 1 'VACUUM fails' d sql -e VACUUM
+like "$err" "not rewritten on n[${followers// /}]: .*free [0-9]+ MiB" 'and names a follower that lacks the space'
 on "$followers" unfill
 holds 'with space it grows again' until_true 60 grows
 

@@ -15,12 +15,15 @@
 #define POLL_MS 20
 #define ANSWER_MS 1000
 #define PATIENCE_MS 10000
+#define SHORTAGE_MAX 200
 
 struct other {
 	struct preparation *of;
 	struct member_row row;
 	atomic_bool asked; /* its response is outstanding */
 	atomic_bool works;
+	atomic_bool lacks_space; /* for a VACUUM; set once, after `shortage` */
+	char shortage[SHORTAGE_MAX];
 };
 
 struct preparation {
@@ -83,8 +86,14 @@ void change_call(struct service *svc, struct rpc_call *take_call)
 	bool is_behind = executor_applied(executor) < index;
 	if (!is_behind)
 		store_online_ask(executor_store(executor), ns, script, verb, 0, &progress);
-	const uint8_t response[] = {is_working(progress.state), is_behind};
-	rpc_reply(take_call, 0, slice_of(response, sizeof response));
+	uint8_t bytes[2 + ERR_TEXT_MAX];
+	struct buf response = {.data = bytes, .cap = sizeof bytes, .max = sizeof bytes};
+	wire_u8(&response, is_working(progress.state));
+	wire_u8(&response, is_behind);
+	if (progress.state == ONLINE_FAILED &&
+	    (progress.err.code == ERR_LIMIT || progress.err.code == ERR_DISK_FULL))
+		buf_put_text(&response, progress.err.text);
+	rpc_reply(take_call, 0, buf_slice(&response));
 }
 
 static void on_answer(void *other, int status, struct slice body)
@@ -92,6 +101,10 @@ static void on_answer(void *other, int status, struct slice body)
 	struct other *o = other;
 	bool will_work = o->of->vacuums && body.n > 1 && body.p[1];
 
+	if (o->of->vacuums && status == 0 && body.n > 2 && !atomic_load(&o->lacks_space)) {
+		snprintf(o->shortage, sizeof o->shortage, "%.*s", (int)body.n - 2, body.p + 2);
+		atomic_store(&o->lacks_space, true);
+	}
 	atomic_store(&o->works, status == 0 && body.n > 0 && (body.p[0] || will_work));
 	atomic_store(&o->asked, false);
 	release(o->of);
@@ -165,6 +178,21 @@ static void fail(struct preparation *p, const struct err *e)
 	job_reply_sql(take_job(p), 0);
 }
 
+static void finish(struct preparation *p)
+{
+	struct err e;
+
+	for (struct other *o = p->others; o < p->others + p->others_n; o++) {
+		if (!atomic_load(&o->lacks_space))
+			continue;
+		err_set(&e, ERR_LIMIT, "the database was not rewritten on %s: %s", o->row.name,
+			o->shortage);
+		fail(p, &e);
+		return;
+	}
+	submit(p, CHANGE_PREPARED);
+}
+
 static void describe(const struct online_progress *progress, char *ret_text, size_t size)
 {
 	static const char *const phases[] = {
@@ -218,7 +246,7 @@ static void decide(struct preparation *p, const struct online_progress *own, boo
 	} else if (own->state == ONLINE_ABSENT) {
 		submit(p, CHANGE_UNDECIDED);
 	} else if (own->state == ONLINE_READY && !(others_work && is_patient(own))) {
-		submit(p, CHANGE_PREPARED);
+		finish(p);
 	} else if (now_ms + p->timeout_ms / 2 >= job->deadline_ms) {
 		err_because(&e, ERR_BUSY, REASON_SCHEMA_CHANGE_RUNNING, NULL,
 			    "the schema change is in progress (%s)", text);

@@ -5,7 +5,7 @@
  * they are ready, it submits the request again. It does not wait for members that are unreachable,
  * behind in the log or have failed; nor for longer than it took this node, or 10 s if that is more.
  * Those members execute the change when they apply it. A VACUUM has no entry, so it also waits for
- * members that are behind.
+ * members that are behind, and fails if a member lacks the space for it.
  *
  * No time limit applies. The deadline of this node's own clients is extended. Others get ERR_BUSY
  * with REASON_SCHEMA_CHANGE_RUNNING before theirs, and send the request again; so does a client
@@ -23,7 +23,8 @@
 
 /* For a request with CHANGE_TO_PREPARE. */
 void change_prepare(struct job *take_job);
-/* RPC_PREPARE. */
+/* RPC_PREPARE. The response is u8 is working, u8 is behind, and a message if a limit, such as the
+ * disk's size, has made the preparation fail. */
 void change_call(struct service *svc, struct rpc_call *take_call);
 
 /* Appends a row of system.transactions for each waiting request. Cancels the one with the id
