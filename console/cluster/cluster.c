@@ -260,7 +260,7 @@ static int ask_all(struct cli *cli, uint32_t timeout_ms, struct cluster_view *re
 		return rc;
 	for (size_t i = 0; i < n; i++) {
 		asked[i]->status = status[i];
-		memcpy(asked[i]->why, why[i], sizeof asked[i]->why);
+		memcpy(asked[i]->why, why[i], sizeof why[i]);
 		if (!status[i])
 			continue;
 		asked[i]->state = NODE_UP;

@@ -26,7 +26,8 @@ struct cluster_node {
 	json_t *status; /* UP: the answer to RPC_STATUS, an object */
 	/* `status` decoded, as the verdict needs it. NULL: the node has not answered. */
 	struct node_status *said;
-	char why[160]; /* UNREACHABLE: why there is no answer; DOWN: last error in the log */
+	/* UNREACHABLE: why there is no answer; DOWN: last error in the log */
+	char why[ERR_TEXT_MAX];
 };
 
 struct cluster_view {

@@ -148,5 +148,9 @@ run_agent "$C/node1/agent.ini"
 is "$code" 1 'a single node cannot start with a damaged log'
 like "${err//$'\n'/ }" '\.seg is damaged at byte 4096.* no other voter.*drover restore' 'and names the restore'
 is "$(records 1) $(find "$C/node1/data" -name unusable)" "$repairs " 'nothing was changed'
+run_is 1 "'drover start' fails too" d start 1
+run d status
+like "${out//$'\n'/ }" "exited unexpectedly: .*is damaged at byte 4096.*no other voter.*see 'drover logs n1'" \
+	'status gives the whole reason, and says where the remedy is'
 
 finish
