@@ -194,6 +194,9 @@ static void reply_sql(struct job *job, uint64_t index)
 		r->status = err_set(
 			&r->err, ERR_LIMIT,
 			"the result exceeds the setting answer_mb; select fewer rows with LIMIT");
+	if (r->status && r->err.detail.reason == REASON_DAMAGED)
+		err_wrap(&r->err, "%s has damaged data (see 'drover status')",
+			 job->service->conf->name);
 	struct sql_answer a = {
 		.status = r->status,
 		.group = job->group,

@@ -7,11 +7,14 @@
 . "$(dirname "$0")/python.sh"
 
 DAMAGES=yes
-make_cluster c --nodes 3 --mysql-defaults
-for node in 1 2 3; do
-	set_key "$node" raft balance no
+for script in repair repair_leader; do
+	make_cluster $script --nodes 3 --mysql-defaults
+	for node in 1 2 3; do
+		set_key "$node" raft balance no
+	done
+	must start all
+	wait_for 60 log_has 1 'feature level [5-9]'
+	python_checks $script.py
+	must stop all --yes
 done
-must start all
-wait_for 60 log_has 1 'feature level [5-9]'
-python_checks repair.py
 finish

@@ -1,7 +1,6 @@
 """Isolation and repair of damaged databases on three voters (tests/e2e/repair.t)."""
 import contextlib
 import json
-import sqlite3
 import urllib.error
 import urllib.request
 
@@ -142,37 +141,6 @@ def the_accounts_are_damaged():
     check("a node with damaged accounts gets them again", direct(3)(select(1)), [(owner(1),)])
 
 
-def the_leader_has_lost_a_write():
-    """Its next write does not fit the others' copies, which are the right ones."""
-    cluster.native("CREATE NAMESPACE lost")
-    cluster.native("CREATE TABLE k(id INTEGER PRIMARY KEY, s); INSERT INTO k VALUES (1, 'first-row')", "lost")
-    await_agreement()
-    with stopped(1):
-        old = page_with(1, "first-row")
-    cluster.native("INSERT INTO k VALUES (2, 'acknowledged')", "lost")
-    await_agreement()
-    cluster.native("CREATE TABLE later(x)", "lost")
-    eventually(lambda: cluster.native("SELECT count(*) FROM later", "lost", 1, "--read", "stale"), [(0,)])
-    with stopped(1):
-        overwrite(*old)
-    eventually(lambda: cluster.run("transfer", 1) is not None, True)
-    cluster.native("INSERT INTO k(s) VALUES ('new')", "lost")
-    eventually(lambda: all("leader's that is wrong" in await_problem(n, "damaged")["remedy"] for n in (2, 3)),
-               True)
-    before = repairs(3)
-    cluster.run("repair", 2, "--yes")
-    cluster.run("restart", 3, "--yes")
-    eventually(lambda: "leader's that is wrong" in await_problem(3, "damaged")["remedy"], True)
-    check("a copy of the leader's does not outvote the last right one", repairs(3), before)
-    rows = data(3).parent / "rows.db"
-    with contextlib.closing(sqlite3.connect(data(3) / old[0].relative_to(data(1)))) as db:
-        db.execute("VACUUM INTO ?", (str(rows),))
-    cluster.run("restore", rows, "-d", "lost", "--yes")
-    await_agreement()
-    check("which can be restored", cluster.native("SELECT s FROM k", "lost"),
-          [("first-row",), ("acknowledged",)])
-
-
 def no_node_is_intact():
     with stopped(*NODES):
         for node in NODES:
@@ -183,6 +151,8 @@ def no_node_is_intact():
     check("without an intact node, other rows are read and written",
           [session(select(5)), session("UPDATE t SET n = 7 WHERE id = 5"), session(select(2800))],
           [[(owner(5),)], 1, 1030])
+    check_error("the error says where to look", attempt(cluster.native, select(2800)),
+                r"n\d has damaged data \(see 'drover status'\): .*page \d+")
     eventually(lambda: "drover restore" in problems(1)["data_suspect"]["remedy"], True)
 
 
@@ -200,5 +170,4 @@ two_nodes_are_scrubbed()
 the_operator_repairs()
 a_write_is_lost()
 the_accounts_are_damaged()
-the_leader_has_lost_a_write()
 no_node_is_intact()
