@@ -370,10 +370,18 @@ static int run_round(struct campaign *c, struct err *e)
 	if (!rc)
 		rc = testbed_kill(c->testbed, all, e);
 	c->running = 0;
-	if (!rc)
-		rc = look_at(c, all, e);
-	if (!rc && !c->seen.with_checksums)
-		rc = err_set(e, ERR_UNSUPPORTED, "no database has checksums");
+	return rc ? rc : look_at(c, all, e);
+}
+
+/* A new cluster adds checksums during its first seconds. Rounds before that do not count. */
+static int run_round_with_checksums(struct campaign *c, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
+	int rc;
+
+	while ((rc = run_round(c, e)) == 0 && !c->seen.with_checksums)
+		if (clock_mono_ms() > until_ms)
+			return err_set(e, ERR_UNSUPPORTED, "no database has checksums");
 	return rc;
 }
 
@@ -401,7 +409,7 @@ static int run(unsigned rounds, uint64_t seed, struct err *e)
 			rc = campaign_begin(&c, e);
 		}
 		if (!rc)
-			rc = run_round(&c, e);
+			rc = run_round_with_checksums(&c, e);
 		if (rc)
 			printf("# --seed 0x%" PRIx64 ", round %u of its campaign: %s\n", own_seed,
 			       round % ROUNDS_EACH + 1, e->text);
