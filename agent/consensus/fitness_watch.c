@@ -132,7 +132,10 @@ bool loop_is_last_resort(struct loop *l, uint32_t group)
 	struct core_view v;
 
 	loop_view(l, group, &v);
-	return v.role == RAFT_LEADER && loop_best_other(l, group) >= own_rank(l, group);
+	if (v.role != RAFT_LEADER)
+		return false;
+	enum fitness best = loop_best_other(l, group);
+	return best >= FITNESS_DAMAGED && best >= own_rank(l, group);
 }
 
 const char *loop_why_unfit(struct loop *l, uint32_t group, raft_id id)

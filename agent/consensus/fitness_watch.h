@@ -49,7 +49,8 @@ enum fitness loop_disk_waited(struct loop *l, uint32_t wait_ms);
 void loop_stalled(struct loop *l);
 /* The rank of the fittest other voter. One that needs a snapshot is absent. */
 enum fitness loop_best_other(struct loop *l, uint32_t group);
-/* Whether this node leads the group, and no voter that could take over is fitter. */
+/* For a request that has met damage, which may have been repaired since: whether this node leads
+ * the group, and no voter that could take over is intact or fitter. */
 bool loop_is_last_resort(struct loop *l, uint32_t group);
 /* Why a voter would not keep the group, as fitness_reason; NULL: no reason is known. */
 const char *loop_why_unfit(struct loop *l, uint32_t group, raft_id id);

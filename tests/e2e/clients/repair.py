@@ -1,13 +1,14 @@
 """Isolation and repair of damaged databases on three voters (tests/e2e/repair.t)."""
 import contextlib
 import json
+import time
 import urllib.error
 import urllib.request
 
 from cluster import attempt, check, check_error, eventually
 from damaged import (await_agreement, await_problem, data, flip, log, overwrite, page_with, problems, repairs,
                      stopped)
-from proxied import Proxy, cluster, create_accounts, direct, settled
+from proxied import Proxy, cluster, create_accounts, direct, settled, threads
 
 NODES = (1, 2, 3)
 
@@ -64,6 +65,20 @@ def statements_leave_a_damaged_leader():
     cluster.native("UPDATE t SET copy = NULL WHERE id = 500")
     kept = [path.read_bytes() for path in data(1).glob("damaged/*/ns-*.db")]
     check("the damaged files are kept", [b"#wner-00500" in file for file in kept], [True, True])
+
+
+def the_repair_ends_before_the_response():
+    """The response to a write waits until the earlier ones are committed, which takes long here."""
+    damage(1, 700)
+    lead(1)
+    earlier, session = direct(1), direct(1)
+    with repaired(1):
+        cluster.run("fault", "add", "1>2", "1>3", "delay", "700ms", "types", "append")
+        tick = threads.submit(earlier, "UPDATE ticks SET n = n + 1")
+        time.sleep(0.1)  # for a batch of its own
+        got = [session("UPDATE t SET copy = length(owner) WHERE id = 700"), tick.result()]
+        cluster.run("heal")
+        check("a write that met damage is repeated, also if that has been repaired meanwhile", got, [1, 1])
 
 
 def a_write_meets_damage_on_a_follower():
@@ -165,6 +180,7 @@ cluster.native("""CREATE TABLE t(id INTEGER PRIMARY KEY, owner TEXT, copy TEXT, 
 await_agreement()
 proxy = Proxy()
 statements_leave_a_damaged_leader()
+the_repair_ends_before_the_response()
 a_write_meets_damage_on_a_follower()
 two_nodes_are_scrubbed()
 the_operator_repairs()
