@@ -121,9 +121,6 @@ struct digest_verdict digest_vote_judge(const struct digest_vote *all, size_t n,
 	struct digest_verdict v = {.unanimous = true};
 	size_t witnesses = 0;
 
-	/* It has no entries yet. */
-	if (!field(&all[self], "namespaces", namespace))
-		return (struct digest_verdict){.confirmed = true, .same = ~0u};
 	for (size_t i = 0; i < n; i++)
 		votes[i] = (struct digest_vote){
 			.voter = all[i].voter,

@@ -45,6 +45,7 @@ struct digest_verdict {
 	unsigned same;	/* a bit for each voter that agrees with it */
 };
 #define DIGEST_JUDGED_MAX 16 /* members */
+/* votes[self] must have a digest of that namespace. */
 struct digest_verdict digest_vote_judge(const struct digest_vote *votes, size_t n, size_t self,
 					const char *namespace);
 

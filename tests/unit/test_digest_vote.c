@@ -93,7 +93,6 @@ static void a_copy_is_confirmed_by_a_majority_of_all_voters(void **state)
 	judge(3, "aa-", "yyy", "confirmed ", 3);
 	judge(3, "aba", "yyy", "confirmed disputed ", 5);
 	judge(3, "a--a", "yyyy", "", 1);
-	judge(3, "0aa", "...", "confirmed ", 7);
 }
 
 static void a_copy_is_outvoted_only_by_such_a_majority(void **state)
