@@ -190,7 +190,6 @@ uint64_t repair_step(struct repair *r)
 	}
 	mender_step(&r->mender, &r->context, r->checks, &deadline_ms);
 	damage_report(svc, &r->mender);
-	conversion_step(&r->conversion, svc, r->checks, &deadline_ms);
 	return deadline_ms * 1000;
 }
 
@@ -207,10 +206,11 @@ static void *run(void *repair)
 	struct repair *r = repair;
 
 	for (bool stopping = false; !stopping;) {
-		uint64_t until_us = repair_step(r);
+		uint64_t until_ms = repair_step(r) / 1000;
+		conversion_step(&r->conversion, r->context.svc, r->checks, &until_ms);
 		pthread_mutex_lock(&r->lock);
 		if (!r->woken && !r->stopping)
-			cond_wait_until_us(&r->wake, &r->lock, until_us);
+			cond_wait_until_us(&r->wake, &r->lock, until_ms * 1000);
 		stopping = r->stopping;
 		pthread_mutex_unlock(&r->lock);
 	}

@@ -35,7 +35,8 @@ void repair_wake(struct repair *r);
 void repair_digested(struct repair *r, uint32_t group, uint64_t index);
 void repair_put_metrics(struct repair *r, struct buf *b);
 
-/* Without a thread (agent/node/step.h). Returns the monotonic time in us of the next step. */
+/* Without a thread (agent/node/step.h), and so without the conversion, which needs workers. Returns
+ * the monotonic time in us of the next step. */
 uint64_t repair_step(struct repair *r);
 bool repair_waits(struct repair *r);
 
