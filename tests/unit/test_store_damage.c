@@ -666,6 +666,48 @@ static void the_scrubber_finds_each_damaged_page(void **state)
 	}
 }
 
+static atomic_bool polls;
+
+/* As the leader does on a follower. */
+static void *poll_vacuum(void *script)
+{
+	struct online_progress ignored;
+
+	while (polls)
+		store_online_ask(f.g.follower, RIG_NS, buf_slice(script), ONLINE_REPLACE, 0,
+				 &ignored);
+	return NULL;
+}
+
+static void a_vacuum_that_is_requested_during_a_repair_ends(void **state)
+{
+	struct online_progress p;
+	pthread_t poller;
+	struct buf script;
+
+	(void)state;
+	assert_int_equal(rig_run(&f.g, "VACUUM"), ERR_BUSY);
+	f.g.request.change = CHANGE_UNDECIDED;
+	buf_init(&script, f.g.request.script.len);
+	buf_append(&script, f.g.request.script.data, f.g.request.script.len);
+	polls = true;
+	assert_int_equal(pthread_create(&poller, NULL, poll_vacuum, &script), 0);
+	for (int repairs = 0; repairs < 5; repairs++) {
+		do {
+			usleep(200);
+			flush(f.g.follower, 0);
+			store_online_ask(f.g.follower, RIG_NS, buf_slice(&script), ONLINE_CONTINUE,
+					 0, &p);
+			assert_true(p.age_ms < 60000);
+		} while (p.state != ONLINE_READY && p.state != ONLINE_FAILED);
+		assert_int_equal(p.state, ONLINE_READY);
+		online_rig_replace(&f.g, f.g.follower, f.g.leader, NULL, NULL);
+	}
+	polls = false;
+	pthread_join(poller, NULL);
+	buf_done(&script);
+}
+
 static void a_finding_lasts_until_the_file_is_replaced(void **state)
 {
 	off_t at = PAGE * (rig_look(f.g.leader_dir, RIG_NS,
@@ -714,6 +756,7 @@ int main(void)
 		TEST(a_lost_wal_is_reported_if_another_namespace_delayed_the_checkpoint),
 		TEST(a_missing_file_is_reported_after_a_snapshot),
 		TEST(the_scrubber_finds_each_damaged_page),
+		TEST(a_vacuum_that_is_requested_during_a_repair_ends),
 		TEST(a_finding_lasts_until_the_file_is_replaced),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

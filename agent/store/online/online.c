@@ -112,6 +112,8 @@ void store_online_ask(struct store *s, uint64_t id, struct slice script, enum on
 		return;
 	struct online *o = &ns->online;
 	pthread_mutex_lock(&o->lock);
+	if (atomic_load(&o->closing)) /* the worker would end without taking the change */
+		verb = ONLINE_CONTINUE;
 	if (o->change && clock_mono_ms() >= atomic_load(&o->change->lease_ms))
 		end_change(o);
 	bool has = o->change && slice_eq(blob_slice(o->change->encoded), script);
