@@ -10,9 +10,13 @@ from sessions import THREE
 PAUSE_S = 0.5
 PADDING = 40_000  # for each account; a part has at most 1 MiB
 STOPPING = errors.Kind("stream ended by a stop", ("exit 1", "incomplete after .* this node is stopping"))
+# The first part is only padding, and a result that has begun cannot continue on another node.
+DAMAGED = errors.Kind("stream ended by damage", (1030, "has damaged data"),
+                      ("INTERNAL_ERROR", "has damaged data"),
+                      ("exit 1", "incomplete after .* has damaged data"))
 
 
-@operation((*errors.READ, STOPPING), protocol=THREE, table=TABLES)
+@operation((*errors.READ, STOPPING, DAMAGED), protocol=THREE, table=TABLES)
 def whole_table(job, table):
     padding = f"REPEAT('x', {PADDING})" if job.session.is_mysql else f"printf('%.*c', {PADDING}, 'x')"
     began = time.monotonic()
