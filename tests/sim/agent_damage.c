@@ -152,7 +152,8 @@ static void zero(struct process *p, const struct spot *s)
 		    at, s->path);
 }
 
-/* An older version of the same page would be a lost write, so the number or the file differs. */
+/* An older version of the same page would be a lost write, so the number or the file differs. A
+ * frame whose header has been zeroed may hold any page. */
 static void misplace(struct process *p, const char *path, uint32_t group, const struct spot *s)
 {
 	char other[PATH_BYTES];
@@ -162,7 +163,7 @@ static void misplace(struct process *p, const char *path, uint32_t group, const 
 
 	if (world_chance(p->world, 700) || !choose(p, group, &ns, other))
 		snprintf(other, sizeof other, "%s", path);
-	if (!choose_page(p, other, &from) ||
+	if (!choose_page(p, other, &from) || !s->number ||
 	    (from.number == s->number && strcmp(strrchr(other, '/'), strrchr(path, '/')) == 0))
 		return;
 	faulty_peek(p->faulty, other, from.at, page, sizeof page);

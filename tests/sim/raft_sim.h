@@ -40,7 +40,7 @@
 #define SIM_RUNS_MAX 1024
 #define SIM_TERMS_MAX 4096
 #define SIM_APPEND_MAX 32
-#define SIM_MADE_SLOTS 16384 /* a power of two */
+#define SIM_MADE_SLOTS 32768 /* a power of two */
 #define SIM_READS_MAX 256
 #define SIM_HELD_MAX 128 /* messages in a stalled link; more are lost */
 #define SIM_KEPT_MAX 128 /* copies of old messages for replay */
