@@ -155,7 +155,7 @@ static void encode_fault(struct buf *b, const struct fault *f)
 	wire_svarint(b, f->amount);
 	wire_varint(b, f->spread);
 	wire_varint(b, f->seed);
-	if (fault_forms[f->kind].is_once)
+	if (f->kind < FAULT_KINDS && fault_forms[f->kind].is_once)
 		wire_u8(b, f->in_log);
 }
 
