@@ -192,6 +192,15 @@ on "$followers" fill
 holds 'two followers use their reserves' until_true 60 on "$followers" is_tight
 holds 'so the leader refuses growth' until_true 60 is_refused "too many voters are $way_out"
 run_is 0 'but not a DELETE' d sql -e 'DELETE FROM small WHERE id > 1000'
+# The rewrite needs about 15 MiB, which the reserve and the released log may or may not have freed.
+leave_11_mib() { # NODE
+	local data=$C/node$1/data
+	wait_for 60 has_short_log "$1"
+	wait_for 60 sql_gives 1000 'SELECT count(*) FROM small' "$1" --read stale
+	local excess=$(($(stat -f -c '%a * %S' "$data") - (11 << 20)))
+	((excess <= 0)) || head -c "$excess" /dev/zero >>"$data/filler"
+}
+on "$followers" leave_11_mib
 run_is 1 'VACUUM fails' d sql -e VACUUM
 like "$err" "not rewritten on n[${followers// /}]: .*free [0-9]+ MiB" 'and names a follower that lacks the space'
 on "$followers" unfill
