@@ -104,6 +104,14 @@ enum feature {
 	FEATURE_PLANNED_NAMESPACE,
 	/* Database files have page checksums, and members give each other copies to repair them. */
 	FEATURE_CHECKSUMS,
+	/* Group 0 holds the values of MySQL's global variables. */
+	FEATURE_GLOBAL_VARIABLES,
+	/* An account may have a second password. */
+	FEATURE_SECOND_PASSWORD,
+	/* The log reserves ranges of AUTO_INCREMENT numbers. */
+	FEATURE_ID_RANGES,
+	/* A proxy may replay a transaction, with the values that were generated for it. */
+	FEATURE_REPLAY,
 	FEATURES_END
 };
 
