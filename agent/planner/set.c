@@ -208,6 +208,7 @@ int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
 						 "drover_plan_cache",
 						 "drover_read_consistency",
 						 "drover_replication_role",
+						 "drover_transaction_replay",
 						 "innodb_snapshot_isolation",
 						 "wait_timeout",
 						 "wsrep_sync_wait"};

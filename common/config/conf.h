@@ -83,6 +83,7 @@ struct conf_proxy {
 	char metrics[CONF_ADDRESS_MAX]; /* "off" */
 	char socket[CONF_TEXT_MAX];	/* "": none */
 	bool insecure;			/* it may listen beyond loopback */
+	bool no_replay;			/* of lost transactions */
 	uint32_t drain_ms;
 };
 

@@ -128,6 +128,8 @@ static const struct conf_key keys[] = {
 		      "Listen address for metrics over HTTP."),
 	CHOICE(C, "proxy *", "insecure", conf_proxy, insecure, "no|yes", 0, "no",
 	       "yes: accept clients from other hosts, although they cannot use TLS."),
+	CHOICE(C, "proxy *", "replay", conf_proxy, no_replay, "yes|no", 0, "yes",
+	       "no: a transaction that loses its node or leader fails, and is not run again."),
 	NUMBER(C, "proxy *", "drain_ms", conf_proxy, drain_ms, 0, 3600000, 1, "30000",
 	       "How long clients may stay when the proxy stops or is replaced."),
 	CHOICE(C, "proxy *", "control", conf_proxy, host.control, "ssh|none|container",

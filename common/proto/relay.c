@@ -10,7 +10,8 @@ _Static_assert(!(HELLO_MAGIC & CAN_PROTOCOL_41), "a hello is no valid login");
 void relay_put(struct buf *b, const struct relay_message *m)
 {
 	struct packet_out o = {.b = b};
-	const uint8_t head[] = {(uint8_t)m->kind, m->flags, m->group};
+	const uint8_t head[] = {(uint8_t)m->kind, m->flags | (m->replay ? RELAY_REPLAYS : 0),
+				m->group};
 
 	packet_begin(&o);
 	buf_append(b, RELAY_MARK, RELAY_MARK_BYTES);
@@ -18,6 +19,10 @@ void relay_put(struct buf *b, const struct relay_message *m)
 	wire_varint(b, m->connection);
 	wire_bytes(b, m->text);
 	wire_bytes(b, m->positions);
+	if (m->replay) {
+		wire_u8(b, (uint8_t)m->replay);
+		wire_bytes(b, m->values);
+	}
 	buf_append(b, m->items.p, m->items.n);
 	packet_end(&o);
 }
@@ -25,7 +30,7 @@ void relay_put(struct buf *b, const struct relay_message *m)
 bool relay_decode(struct slice payload, struct relay_message *ret_message)
 {
 	struct rd r = rd_of(payload);
-	struct relay_message m;
+	struct relay_message m = {0};
 
 	bool marked =
 		slice_eq(rd_take(&r, RELAY_MARK_BYTES), slice_of(RELAY_MARK, RELAY_MARK_BYTES));
@@ -35,6 +40,11 @@ bool relay_decode(struct slice payload, struct relay_message *ret_message)
 	m.connection = (uint32_t)rd_varint(&r);
 	m.text = rd_bytes(&r);
 	m.positions = rd_bytes(&r);
+	if (m.flags & RELAY_REPLAYS && m.kind != RELAY_OPEN && m.kind != RELAY_RESUME) {
+		m.flags &= (uint8_t)~RELAY_REPLAYS;
+		m.replay = rd_u8(&r);
+		m.values = rd_bytes(&r);
+	}
 	m.items = rd_take(&r, rd_left(&r));
 	if (!marked || !rd_ok(&r) || m.group >= RELAY_GROUPS_MAX)
 		return false;

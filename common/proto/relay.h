@@ -18,6 +18,15 @@
  *   RELEASE                      ->
  *                                <-  READY, for another session
  *
+ * If the DONE after RESUME says that the transaction is lost, the proxy may replay it:
+ *
+ *   REWIND                       ->
+ *                                <-  DONE
+ *   VALUES, a command's packets  ->                 (for each command)
+ *                                <-  the response; DONE
+ *   REPLAYED                     ->
+ *                                <-  DONE
+ *
  * A client cannot forge a message, since the node takes exactly one packet after each PACKET as the
  * client's. A result cannot either: the node's messages are error packets with a number that no
  * error has, and no row begins like an error. They do not count in the numbering of packets.
@@ -54,6 +63,24 @@ enum relay_kind {
 	RELAY_RENEWAL,	   /* of an idle session's ticket */
 	RELAY_CLOSED,	   /* the session has ended, and must not be resumed */
 	RELAY_UNAVAILABLE, /* the session must go on with another connection */
+	/* From the proxy, only to a node that has reported RELAY_REPLAY_LOST. */
+	RELAY_REWIND,	/* to these items, which are all of an earlier DONE */
+	RELAY_VALUES,	/* of the next command */
+	RELAY_REPLAYED, /* every response was the same */
+};
+
+/* What a node says of the session's transaction, if the proxy has set RELAY_REPLAYS. */
+enum relay_replay {
+	RELAY_REPLAY_NONE, /* there is none, or it has nothing to lose yet */
+	RELAY_REPLAY_KEEP, /* a replay needs this command and its values */
+	/* It cannot be replayed. */
+	RELAY_REPLAY_UNREPEATABLE,
+	RELAY_REPLAY_TURNED_OFF,
+	RELAY_REPLAY_TOO_LARGE,
+	RELAY_REPLAY_DIVERGED,
+	/* A failure has ended it. The proxy may discard this message and the response, and resume
+	 * the session as if it had lost the node. */
+	RELAY_REPLAY_LOST,
 };
 
 enum relay_flag {
@@ -64,10 +91,13 @@ enum relay_flag {
 	/* With RESUME: a node may have received a command after the last DONE. */
 	RELAY_REPEATS = 8,    /* it is sent again next */
 	RELAY_ABANDONED = 16, /* its client is told that the outcome is unknown */
+	/* With OPEN and RESUME: the proxy can replay. In the others' encoding: `replay` is not 0.
+	 */
+	RELAY_REPLAYS = 128,
 };
 
 /* After RELAY_MARK: u8 kind, u8 flags, u8 group, varint connection, byte strings text and
- * positions, and then the items. */
+ * positions, perhaps u8 replay and the byte string values, and then the items. */
 struct relay_message {
 	enum relay_kind kind;
 	uint8_t flags;
@@ -75,7 +105,9 @@ struct relay_message {
 	uint32_t connection;	/* OPEN, RESUME: the client's connection id */
 	struct slice text;	/* OPEN, RESUME: the client's address; else a reason for the log */
 	struct slice positions; /* that the receiver may not have yet */
-	struct slice items;	/* RESUME: all, by rising key; else those that have changed */
+	enum relay_replay replay; /* DONE, RENEWAL; VALUES: RELAY_REPLAY_KEEP */
+	struct slice values;	  /* with RELAY_REPLAY_KEEP: sealed by the node */
+	struct slice items;	  /* RESUME: all, by rising key; else those that have changed */
 };
 /* Appends the message as a packet. */
 void relay_put(struct buf *b, const struct relay_message *m);

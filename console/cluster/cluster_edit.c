@@ -291,7 +291,7 @@ int cluster_edit_proxy(const struct cluster_conf *c, const struct conf_proxy *p,
 {
 	const struct conf_node *host = &p->host;
 	char section[LINK_NAME_MAX + 8], drain[16];
-	struct ini_setting settings[9] = {
+	struct ini_setting settings[10] = {
 		{"listen", p->listen},	 {"socket", p->socket[0] ? p->socket : "off"},
 		{"metrics", p->metrics}, {"insecure", p->insecure ? "yes" : "no"},
 		{"drain_ms", drain},
@@ -301,6 +301,8 @@ int cluster_edit_proxy(const struct cluster_conf *c, const struct conf_proxy *p,
 
 	snprintf(section, sizeof section, "proxy %s", host->name);
 	snprintf(drain, sizeof drain, "%u", p->drain_ms);
+	if (p->no_replay) /* release 0.4.0 does not know the key */
+		settings[n++] = (struct ini_setting){"replay", "no"};
 	if (host->control == CONF_CONTROL_SSH) {
 		settings[n++] = (struct ini_setting){"control", "ssh"};
 		settings[n++] = (struct ini_setting){"ssh", host->ssh};

@@ -60,6 +60,7 @@ int proxy_settings(const struct cli *cli, const char *name, struct conf_proxy *r
 		ret_proxy->drain_ms = (uint32_t)cli_duration_ms(cli, "drain");
 	if (cli_given(cli, "listen") || cli_flag(cli, "insecure"))
 		ret_proxy->insecure = cli_flag(cli, "insecure");
+	ret_proxy->no_replay |= cli_flag(cli, "no-replay");
 	return conf_proxy_check(ret_proxy, e);
 }
 

@@ -16,6 +16,8 @@
 	{"metrics", 0, FLAG_TEXT, "HOST:PORT", NULL, "address for metrics over HTTP, or off"}, \
 	{"insecure", 0, FLAG_BOOL, NULL, NULL, \
 	 "allow --listen beyond loopback, although clients cannot use TLS"}, \
+	{"no-replay", 0, FLAG_BOOL, NULL, NULL, \
+	 "fail a transaction that loses its node or leader, instead of running it again"}, \
 	{"drain", 0, FLAG_DURATION, "TIME", "30s", \
 	 "how long clients may stay when the proxy stops or is replaced"}
 /* clang-format on */

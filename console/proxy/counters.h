@@ -8,6 +8,17 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
+/* Why a lost transaction was not replayed. */
+enum replay_failure {
+	REPLAY_POSSIBLE,
+	REPLAY_DIFFERENT,    /* a response or a generated id was not the same */
+	REPLAY_UNREPEATABLE, /* it had an effect outside itself, or a consistent snapshot */
+	REPLAY_TOO_LARGE,
+	REPLAY_TURNED_OFF,
+	REPLAY_INTERRUPTED, /* nodes kept failing, or none took over in time */
+	REPLAY_FAILURES_END,
+};
+
 struct proxy_counters {
 	atomic_bool draining;
 	_Atomic uint64_t clients; /* connected now */
@@ -20,6 +31,8 @@ struct proxy_counters {
 	_Atomic uint64_t repeated;  /* commands that were sent again after a failover */
 	_Atomic uint64_t failed;    /* commands that the proxy itself ended with 1105 or 1290 */
 	_Atomic uint64_t lost;	    /* connections closed because their session could not move */
+	_Atomic uint64_t replays;   /* of transactions, which have succeeded */
+	_Atomic uint64_t replay_failures[REPLAY_FAILURES_END];
 };
 
 #endif

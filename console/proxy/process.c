@@ -97,7 +97,8 @@ static int start(struct process *p, struct err *e)
 					     .members_path = p->o.members_path,
 					     .listen = p->addresses,
 					     .counters = &p->counters};
-	p->serving = (struct serve_options){.conf = p->o.conf, .counters = &p->counters};
+	p->serving = (struct serve_options){
+		.conf = p->o.conf, .replays = !p->o.settings->no_replay, .counters = &p->counters};
 	for (int i = LISTENER_TCP; i <= LISTENER_UNIX; i++) {
 		if (fds[i] >= 0)
 			p->serving.listeners[p->serving.listeners_n++] = fds[i];

@@ -49,6 +49,8 @@ int serve_new(struct serve **ret_serve, const struct serve_options *o, struct er
 	nodes->wake = watch_fd(o->watch);
 	nodes->now_ms = nodes->ready_ms = clock_mono_ms();
 	s->proxy.counters = o->counters;
+	s->proxy.replays = (struct replays){.on = o->replays, .counters = o->counters};
+	randombytes_buf(&s->proxy.replays.seed, sizeof s->proxy.replays.seed);
 	s->proxy.usual_group = 1;
 	buf_init(&s->proxy.scratch, RELAY_BYTES_MAX);
 	s->first_id = randombytes_random();

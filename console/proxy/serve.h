@@ -15,6 +15,7 @@ struct serve;
 /* The pointers must stay valid until the process ends. */
 struct serve_options {
 	const struct cluster_conf *conf;
+	bool replays; /* lost transactions (replay.h) */
 	struct watch *watch;
 	struct proxy_counters *counters;
 	int listeners[SERVE_LISTENERS_MAX]; /* listening and non-blocking; the loop closes them */

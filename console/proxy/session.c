@@ -1,5 +1,7 @@
 #include "console/proxy/session.h"
 
+#include "common/sql_token.h"
+
 #define KEEP_BYTES 4096
 #define MOVE_EVERY_MS 1000 /* a client may keep changing between databases */
 #define ABANDONED_MS 500   /* after which the node learns that a command's client has left */
@@ -17,6 +19,7 @@ void proxy_session_init(struct proxy_session *s, struct proxy *proxy, int take_f
 	proxy_client_init(&s->client, take_fd, now_of(s));
 	s->client.endpoint.owner = s;
 	s->command = (struct proxy_command){.pending = true, .since_ms = now_of(s)};
+	replay_init(&s->replay, &proxy->replays, &s->items);
 	buf_init(&s->journal, RELAY_BYTES_MAX);
 	buf_init(&s->held, 2 * SESSION_HOLD_BYTES);
 }
@@ -26,6 +29,7 @@ void proxy_session_done(struct proxy_session *s)
 	backend_free(s->backend);
 	passthrough_done(&s->passthrough);
 	proxy_client_done(&s->client);
+	replay_done(&s->replay);
 	items_done(&s->items);
 	buf_done(&s->journal);
 	buf_done(&s->held);
@@ -67,12 +71,12 @@ static void attach(struct proxy_session *s, struct backend *take_backend)
 	s->positions_version = 0;
 	m.positions = new_positions(s);
 	m.flags = s->abandoned ? RELAY_ABANDONED : s->command.tries ? RELAY_REPEATS : 0;
+	m.flags |= s->proxy->replays.on ? RELAY_REPLAYS : 0;
 	buf_init(&items, RELAY_BYTES_MAX);
-	items_put(&s->items, &items);
+	s->client.closing |= !replay_put_items(&s->replay, &items);
 	m.items = buf_slice(&items);
-	if (buf_ok(&items))
+	if (!s->client.closing)
 		backend_send(s->backend, &m);
-	s->client.closing |= !buf_ok(&items);
 	buf_done(&items);
 }
 
@@ -85,6 +89,7 @@ static void detach(struct proxy_session *s, bool reusable)
 	s->backend = NULL;
 	s->attached = false;
 	s->journal_sent = s->steps_seen = 0;
+	replay_interrupt(&s->replay);
 	buf_trim(&s->held, KEEP_BYTES);
 }
 
@@ -166,6 +171,8 @@ static void lose_node(struct proxy_session *s, const char *why)
 		command->since_ms = now_of(s);
 		command->doomed = command->has_file || command->tries >= SESSION_TRIES_MAX;
 		s->abandoned = command->doomed;
+		if (command->tries >= SESSION_TRIES_MAX)
+			replay_prevent(&s->replay, REPLAY_INTERRUPTED);
 	}
 }
 
@@ -181,10 +188,17 @@ static void fail_command(struct proxy_session *s)
 {
 	const struct nodes *nodes = &s->proxy->nodes;
 	const struct proxy_command *command = &s->command;
-	bool unknown =
-		command->tries && (command->code == COM_QUERY || command->code == COM_STMT_EXECUTE);
+	bool unknown = command->tries && !command->reads &&
+		       (command->code == COM_QUERY || command->code == COM_STMT_EXECUTE);
 
-	if (unknown)
+	/* The client may take its transaction for ended, above all after a COMMIT or ROLLBACK. */
+	if (s->flags & RELAY_IN_TRANSACTION)
+		replay_prevent(&s->replay, REPLAY_INTERRUPTED);
+	if (command->aborted)
+		proxy_client_error(&s->client, 1213, "40001",
+				   "The transaction was rolled back, because its leader failed and "
+				   "no other could take over; try restarting transaction");
+	else if (unknown)
 		proxy_client_error(&s->client, 1105, "HY000",
 				   "Outcome unknown: the statement's node was lost, and %s; check "
 				   "the data before repeating it. Last problem: %s",
@@ -224,6 +238,43 @@ static void end_response(struct proxy_session *s)
 	s->command = (struct proxy_command){0};
 }
 
+/* Sends what replay.h has put into the scratch buffer. */
+static void send_replay(struct proxy_session *s)
+{
+	if (s->replay.phase)
+		endpoint_send_buf(&s->backend->endpoint, &s->proxy->scratch);
+}
+
+static void take_replayed(struct proxy_session *s, const struct relay_message *m)
+{
+	buf_clear(&s->proxy->scratch);
+	if (replay_continue(&s->replay, m, buf_slice(&s->held), &s->proxy->scratch))
+		send_replay(s);
+	else
+		detach(s, false);
+	buf_trim(&s->held, KEEP_BYTES);
+}
+
+/* A node that is still there has lost the transaction. true: the session leaves it all the same,
+ * for a replay after the fence. */
+static bool leaves_for_replay(struct proxy_session *s, const struct relay_message *m)
+{
+	struct proxy_command *command = &s->command;
+
+	/* A command that crosses this message finds out by itself. */
+	if (m->replay != RELAY_REPLAY_LOST || !s->attached || s->replay.phase ||
+	    (m->kind == RELAY_RENEWAL && command->pending))
+		return false;
+	if (command->half_delivered || command->tries >= SESSION_TRIES_MAX)
+		replay_prevent(&s->replay, REPLAY_INTERRUPTED);
+	if (!replay_is_possible(&s->replay) || command->has_file)
+		return false;
+	command->since_ms = now_of(s);
+	command->aborted = command->pending;
+	detach(s, false);
+	return true;
+}
+
 static void take_done(struct proxy_session *s, const struct relay_message *m)
 {
 	bool resumed = !s->attached && s->greeted;
@@ -234,8 +285,12 @@ static void take_done(struct proxy_session *s, const struct relay_message *m)
 	s->group = m->group;
 	s->attached = s->greeted = true;
 	s->abandoned = false;
-	if (resumed)
+	if (resumed) {
+		buf_clear(&s->proxy->scratch);
+		replay_resumed(&s->replay, m, &s->proxy->scratch);
+		send_replay(s);
 		return;
+	}
 	end_response(s);
 	buf_trim(&s->journal, KEEP_BYTES);
 	s->journal_sent = s->login_steps = s->steps_seen = 0;
@@ -262,23 +317,33 @@ static void take_message(struct proxy_session *s, const struct relay_message *m)
 		return;
 	}
 	positions_update(&s->proxy->positions, m->positions);
-	if (!items_update(&s->items, m->items)) {
+	if (leaves_for_replay(s, m))
+		return;
+	if (m->kind == RELAY_DONE && s->attached && !s->replay.phase)
+		replay_note_command(&s->replay, m, buf_slice(&s->journal), buf_slice(&s->held));
+	if (!replay_update_items(&s->replay, m->items)) {
 		close_lost(s, slice_str("there is no memory for its state"));
 		return;
 	}
 	switch (m->kind) {
 	case RELAY_DONE:
-		take_done(s, m);
+		(s->replay.phase ? take_replayed : take_done)(s, m);
 		break;
 	case RELAY_MORE:
 		take_login_step(s);
 		break;
 	case RELAY_FILE:
+		if (s->replay.phase) { /* the first run had no LOAD DATA */
+			replay_prevent(&s->replay, REPLAY_DIFFERENT);
+			detach(s, false);
+			break;
+		}
 		s->flags |= m->flags;
 		s->command.has_file = s->command.receives_file = true;
 		deliver(s);
 		break;
 	case RELAY_NOTICE:
+		s->command.reads &= s->replay.phase != REPLAY_OFF;
 		backend_send(s->backend, &(struct relay_message){.kind = RELAY_ACKNOWLEDGE});
 		break;
 	case RELAY_RENEWAL:
@@ -316,8 +381,13 @@ static bool from_node(struct proxy_session *s)
 	if (rc < 0) {
 		lose_node(s, "its response is malformed, or the proxy has no memory for it");
 	} else if (s->command.half_delivered || s->held.len >= SESSION_HOLD_BYTES) {
-		s->command.half_delivered = true;
-		deliver(s);
+		replay_note_part(&s->replay, buf_slice(&s->held));
+		if (s->replay.phase) {
+			buf_clear(&s->held);
+		} else {
+			s->command.half_delivered = true;
+			deliver(s);
+		}
 	}
 	return true;
 }
@@ -344,6 +414,17 @@ static void take_file_packet(struct proxy_session *s, const struct whole_packet 
 	add_to_journal(s, p);
 }
 
+/* A write by a stored function or a later statement needs a RELAY_NOTICE first. */
+static bool is_select(uint8_t code, struct slice payload)
+{
+	if (code != COM_QUERY)
+		return false;
+	struct slice sql = slice_from(payload, 1);
+	/* MySQL executes comments that begin with '!'. */
+	return !memchr(sql.p, '!', token_skip_space(sql, 0)) &&
+	       token_is_word(token_peek(sql, 0), "SELECT");
+}
+
 static void take_packet(struct proxy_session *s, const struct whole_packet *p)
 {
 	bool is_command = s->flags & RELAY_LOGGED_IN && !s->login_steps && p->payload.n;
@@ -356,8 +437,11 @@ static void take_packet(struct proxy_session *s, const struct whole_packet *p)
 	s->proxy->counters->commands += is_command;
 	consider_moving(s, true);
 	if (!relay_is_unanswered(code, s->flags))
-		s->command = (struct proxy_command){
-			.pending = true, .code = code, .at = s->journal.len, .since_ms = now_of(s)};
+		s->command = (struct proxy_command){.pending = true,
+						    .code = code,
+						    .reads = is_select(code, p->payload),
+						    .at = s->journal.len,
+						    .since_ms = now_of(s)};
 	add_to_journal(s, p);
 }
 
@@ -382,8 +466,9 @@ static void to_node(struct proxy_session *s)
 {
 	struct proxy_command *command = &s->command;
 
-	if (!s->attached || command->doomed || s->journal_sent == s->journal.len)
+	if (!s->attached || s->replay.phase || command->doomed || s->journal_sent == s->journal.len)
 		return;
+	command->aborted = false;
 	if (command->pending && !command->has_file && command->tries++)
 		s->proxy->counters->repeated++;
 	endpoint_send(&s->backend->endpoint, slice_from(buf_slice(&s->journal), s->journal_sent));
@@ -445,7 +530,7 @@ bool proxy_session_step(struct proxy_session *s)
 void proxy_session_check(struct proxy_session *s)
 {
 	uint64_t quiet_ms = now_of(s) - s->client.active_ms;
-	bool waiting = s->command.pending || !s->attached;
+	bool waiting = s->command.pending || !s->attached || s->replay.phase;
 
 	if (s->client.closing)
 		return;

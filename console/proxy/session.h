@@ -9,18 +9,20 @@
  * give it instead. The client's connection is closed if its node is lost after that, or while the
  * session is pinned.
  *
- * The proxy itself ends a command that has waited too long for a node: with 1290 if no node has
- * received it, else with 1105. A command whose node has failed SESSION_TRIES_MAX times gets 1105
- * too, since it may be the cause; and so does LOAD DATA, whose file is not kept.
+ * A transaction that is lost with its node or its leader is replayed (replay.h) before the journal
+ * is sent.
+ *
+ * The proxy itself ends a command that has waited too long for a node: with 1290 if it cannot
+ * have had an effect, else with 1105. A command whose node has failed SESSION_TRIES_MAX times gets
+ * 1105 too, since it may be the cause; and so does LOAD DATA, whose file is not kept.
  *
  * Threads: the event loop.
  */
 #ifndef DROVER_CONSOLE_PROXY_SESSION_H
 #define DROVER_CONSOLE_PROXY_SESSION_H
 
-#include "console/proxy/counters.h"
 #include "console/proxy/passthrough.h"
-#include "console/proxy/state.h"
+#include "console/proxy/replay.h"
 
 #define SESSION_HOLD_BYTES (256u << 10)
 #define SESSION_TRIES_MAX 4
@@ -29,6 +31,7 @@
 struct proxy {
 	struct nodes nodes;
 	struct positions positions;
+	struct replays replays;
 	struct proxy_counters *counters;
 	struct buf scratch;
 	uint8_t usual_group; /* of recent sessions: a guess until a client names a database */
@@ -42,6 +45,8 @@ struct proxy_command {
 	size_t at;	     /* in the journal */
 	unsigned tries;	     /* nodes that it has been sent to */
 	uint64_t since_ms;   /* when it began, or last lost a node that had it */
+	bool reads;	     /* it is a SELECT, and no node has announced a write for it */
+	bool aborted;	     /* the last node has reported that its transaction is lost */
 	bool has_file;	     /* LOAD DATA */
 	bool receives_file;  /* the client has not sent all of it yet */
 	bool doomed;	     /* it gets 1105 once its old node is fenced */
@@ -66,6 +71,7 @@ struct proxy_session {
 	bool greeted;
 	uint8_t flags, group; /* of the last RELAY_DONE */
 	struct items items;
+	struct replay replay;
 	struct buf journal;
 	size_t journal_sent;		  /* to this node */
 	unsigned login_steps, steps_seen; /* RELAY_MORE for the journal: in all; from this node */

@@ -29,6 +29,7 @@ void failover_put(const struct failover_record *r, struct buf *b)
 	wire_u8(b, r->groups_n);
 	for (unsigned group = 0; group < r->groups_n; group++)
 		wire_varint(b, r->after[group]);
+	wire_u8(b, r->has_work);
 }
 
 bool failover_get(struct slice in, struct failover_record *ret_record)
@@ -51,6 +52,7 @@ bool failover_get(struct slice in, struct failover_record *ret_record)
 		return false;
 	for (unsigned group = 0; group < r.groups_n; group++)
 		r.after[group] = rd_varint(&rd);
+	r.has_work = rd_left(&rd) ? rd_u8(&rd) : r.transaction == FAILOVER_BEGUN;
 	if (!rd_ok(&rd) || names.n > sizeof r.names || (names.n && names.p[names.n - 1]))
 		return false;
 	memcpy(r.names, names.p, r.names_n = names.n);
@@ -85,12 +87,13 @@ static enum failover_transaction transaction_of(const struct mysql_session *s)
 {
 	if (!s->in_transaction)
 		return FAILOVER_NO_TRANSACTION;
-	if (s->failover->lost)
-		return s->failover->lost;
-	if (s->read_views.consistent && !s->open)
+	if (s->loss == LOSS_UNCERTAIN)
+		return FAILOVER_UNCERTAIN;
+	if (s->loss == LOSS_DUMP || (s->read_views.consistent && !s->open))
 		return FAILOVER_CONSISTENT;
-	return s->open || s->tried || s->read_views.first || s->savepoints ? FAILOVER_BEGUN
-									   : FAILOVER_EMPTY;
+	return s->loss || s->open || s->tried || s->read_views.first || s->savepoints
+		       ? FAILOVER_BEGUN
+		       : FAILOVER_EMPTY;
 }
 
 void failover_command_ended(struct mysql_session *s)
@@ -99,13 +102,14 @@ void failover_command_ended(struct mysql_session *s)
 	struct failover_record *r = &f->record;
 
 	r->sequence = s->identity.sequence;
-	r->transaction = transaction_of(s);
+	if (!f->replayable.replaying) {
+		r->transaction = transaction_of(s);
+		r->has_work = s->has_work;
+	}
 	r->intent = r->transaction ? FAILOVER_COMMIT : FAILOVER_WRITE;
 	r->outcome = FAILOVER_NOT_DONE;
 	r->executed_client = r->executed_sequence = 0;
 	f->several = f->wrote = f->unsent = false;
-	if (!r->transaction)
-		f->lost = FAILOVER_NO_TRANSACTION;
 	if (r->everywhere && !r->unsure && !r->transaction) {
 		r->everywhere = false;
 		r->names_n = 0;
@@ -261,30 +265,9 @@ bool failover_refuses_command(struct mysql_session *s)
 	return outcome >= FAILOVER_RESULT_LOST;
 }
 
-bool failover_refuses_statement(struct mysql_session *s)
+void failover_note_statement(struct mysql_session *s)
 {
-	struct failover *f = s->failover;
-	enum plan_kind kind = s->run.d.kind;
-
-	f->several |= !s->procedure && query_has_more(s);
-	if (kind == PLAN_ROLLBACK)
-		f->lost = FAILOVER_NO_TRANSACTION;
-	/* Drivers and pools send these by themselves, and might hide the error. */
-	if (!f->lost || kind == PLAN_WARNINGS || (kind == PLAN_READ && !s->run.d.names_tables))
-		return false;
-	/* Dump tools may go on after an error, so theirs fails every statement. */
-	if (f->lost != FAILOVER_CONSISTENT || kind == PLAN_COMMIT || kind == PLAN_BEGIN)
-		transaction_leave(s);
-	if (f->lost == FAILOVER_UNCERTAIN)
-		query_refuse(s, 1105, "HY000",
-			     "Outcome unknown: the transaction ended when its node failed, and may "
-			     "have been committed; this statement was not executed");
-	else
-		query_refuse(
-			s, 1213, "40001",
-			"The transaction was rolled back, because its node failed or stopped; try "
-			"restarting transaction");
-	return true;
+	s->failover->several |= !s->procedure && query_has_more(s);
 }
 
 bool failover_takes_answer(struct mysql_session *s, const struct sql_answer *a)

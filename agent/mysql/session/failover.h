@@ -15,13 +15,14 @@
  *   anything else   it fails with 1105, also if its write may have been forgotten
  *
  * That outcome joins the record before the proxy repeats the command, so it survives a second
- * failover. In a lost transaction, the next statement that could depend on it fails with 1213.
+ * failover. A lost transaction is replayed (replayable.h), or else fails (loss.h).
  *
  * Threads: the one that owns the session.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_FAILOVER_H
 #define DROVER_AGENT_MYSQL_SESSION_FAILOVER_H
 
+#include "agent/mysql/session/replayable.h"
 #include "agent/mysql/session/takeover.h"
 #include "common/proto/relay.h"
 
@@ -68,17 +69,18 @@ struct failover_record {
 	 * from 0.4.0, and a client that is not known counts as one that has not written. */
 	uint8_t groups_n;
 	uint64_t after[RELAY_GROUPS_MAX];
+	bool has_work; /* the transaction has written or locked; assumed in a record from 0.4.0 */
 };
 
 /* All zero at first. */
 struct failover {
 	struct failover_record record;
-	enum failover_transaction lost;	  /* the client has yet to learn of that loss */
 	char database[SQL_NAMESPACE_MAX]; /* the session's, as the record last took it in */
 	bool several;			  /* the current command has several statements */
 	bool wrote;			  /* it has had the response to a write */
 	bool unsent;			  /* the proxy needs the record before the next write */
 	struct takeover takeover;
+	struct replayable replayable;
 };
 
 void failover_put(const struct failover_record *r, struct buf *b);
@@ -93,9 +95,10 @@ bool failover_is_pinned(struct mysql_session *s);
 
 /* --- for the statements of a session that has a struct failover --- */
 
-/* Before a statement is planned, and before it runs. true: it has been failed. */
+/* Before its first statement is planned. true: it has been failed. */
 bool failover_refuses_command(struct mysql_session *s);
-bool failover_refuses_statement(struct mysql_session *s);
+/* Before a statement runs. */
+void failover_note_statement(struct mysql_session *s);
 /* Call it when run.identity is set, which it may replace. true: the proxy needs the new record. */
 bool failover_prepare_request(struct mysql_session *s);
 /* Before the client is asked for a file. The new record goes with that request. */

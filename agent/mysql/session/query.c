@@ -219,6 +219,8 @@ void query_fail_err(struct mysql_session *s, const struct err *e)
 
 	if (status == ERR_CONFLICT && transaction_aborts(s, e))
 		return;
+	if (status == ERR_CONFLICT)
+		loss_reported(s);
 	load_note_status(s->load, status);
 	/* Without the number of a user shard. */
 	snprintf(database, sizeof database, "%.*s", (int)strcspn(run->database, "~"),
@@ -333,7 +335,7 @@ void query_run_sql(struct mysql_session *s)
 		query_refuse(s, 1046, "3D000", "No database selected");
 	else if (writes && !query_may_write(s))
 		query_fail(s, ERR_AUTH, "this user may only read");
-	else if (!read_lock_refuses(s))
+	else if (!loss_refuses_statement(s) && !read_lock_refuses(s))
 		submit_statement(s);
 }
 
@@ -434,8 +436,9 @@ void query_run(struct mysql_session *s)
 
 	run->step = SQL_STEP_NONE;
 	run->reads_latest = false;
-	if ((s->failover && failover_refuses_statement(s)) || transaction_ends_first(s) ||
-	    atomic_call_begins(s))
+	if (s->failover)
+		failover_note_statement(s);
+	if (transaction_ends_first(s) || loss_refuses_statement(s) || atomic_call_begins(s))
 		return;
 	count_command(s);
 	begin_warnings(s);
@@ -482,7 +485,8 @@ void query_run(struct mysql_session *s)
 			query_succeed(s, 0, 0);
 		break;
 	case PLAN_KILL:
-		processes_kill(s);
+		if (!s->failover || !replayable_refuses_effect(s))
+			processes_kill(s);
 		break;
 	case PLAN_WARNINGS:
 		show_warnings(s, NULL);
@@ -571,6 +575,7 @@ void query_go_on(struct mysql_session *s)
 		if (planning_moves_first(s))
 			return;
 		run->again = false;
+		run->passes++;
 		run->tries = 0;
 		run->seeks_duplicate = run->plans_newest = run->replanned = false;
 		if (!run->repeats) {

@@ -80,8 +80,9 @@ struct run {
 	struct held_answer answer;
 	int status; /* of the transport, not of SQL; its text is in `answer` */
 
-	bool again;   /* there is another statement to run */
-	bool repeats; /* it is the same one, rerun with a call's result: */
+	uint64_t passes; /* of query_go_on() in this command: numbers its statements */
+	bool again;	 /* there is another statement to run */
+	bool repeats;	 /* it is the same one, rerun with a call's result: */
 	struct call call;
 	struct value answers[CALLS_MAX];
 	uint32_t answers_n;

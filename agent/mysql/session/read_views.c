@@ -132,8 +132,7 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 	}
 	if (status)
 		p->records = 0;
-	if (status == ERR_NOT_LEADER || status == ERR_UNKNOWN_OUTCOME || status == ERR_CLOSED ||
-	    status == ERR_UNREACHABLE)
+	if (transaction_lost_contact(status))
 		status = ERR_CONFLICT;
 	if (p->state == READ_VIEW_WANTED) /* a client's query has tried to take it */
 		p->state = plain_reads_has_run(s, a) ? READ_VIEW_OPEN : READ_VIEW_WANTED;

@@ -178,6 +178,7 @@ void session_new_command(struct mysql_session *s)
 	query_reset_attempts(run);
 	run->seeks_duplicate = run->cursor = run->binary = false;
 	run->prepared = NULL;
+	run->passes = 0;
 	s->atomic.committed_early = false;
 	atomic_store(&s->stop, false);
 	session_follow_settings(s);
@@ -232,7 +233,8 @@ bool session_rolls_back(struct mysql_session *s)
 
 void session_reset(struct mysql_session *s)
 {
-	s->in_transaction = s->next_read_only = false;
+	transaction_leave(s);
+	s->next_read_only = false;
 	s->next_level = 0;
 	variables_done(&s->variables);
 	variables_init(&s->variables);

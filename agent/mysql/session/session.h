@@ -23,6 +23,7 @@
 #include "agent/mysql/session/atomic_call.h"
 #include "agent/mysql/session/client.h"
 #include "agent/mysql/session/locked.h"
+#include "agent/mysql/session/loss.h"
 #include "agent/mysql/session/plain_reads.h"
 #include "agent/mysql/session/prerequisite.h"
 #include "agent/mysql/session/query.h"
@@ -105,6 +106,8 @@ struct mysql_session {
 	bool tried; /* not open, but the leader keeps it: its first statement has failed */
 	/* Open only for the locks of failed writes, which do not bind it to their database. */
 	enum { FAILED_NOT_ONLY, FAILED_ONLY, FAILED_RELEASING } failed;
+	bool has_work; /* it has written or locked */
+	enum loss loss;
 	bool read_only;
 	enum isolation level;	     /* the cluster's: ISOLATION_NATIVE below feature level 3 */
 	enum isolation chosen;	     /* the client's */

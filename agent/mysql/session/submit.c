@@ -215,6 +215,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	unsigned statements_n = statements_of(run);
 
 	identify(s);
+	if (s->failover && replayable_refuses_request(s))
+		return;
 	bool notifies = s->failover && failover_prepare_request(s);
 	if (run->d.schema && statements_n)
 		flags |= SQL_SCHEMA;
@@ -252,6 +254,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	};
 	struct sql_writer w;
 
+	if (s->failover)
+		replayable_fill(s, &head);
 	/* Of the steps, exactly COMMIT can be sent again. */
 	INVARIANT(head.step == SQL_STEP_NONE || (head.step == SQL_STEP_COMMIT) == !!head.sequence);
 	INVARIANT(head.step == SQL_STEP_NONE || (head.client && head.transaction));

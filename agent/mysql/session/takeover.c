@@ -42,6 +42,20 @@ static enum failover_outcome outcome_of(const struct failover *f)
 	return f->takeover.has_response ? FAILOVER_EXECUTED : FAILOVER_RESULT_LOST;
 }
 
+static enum loss loss_of(const struct failover_record *r)
+{
+	switch (r->transaction) {
+	case FAILOVER_BEGUN:
+		return r->has_work ? LOSS_WORK : LOSS_READS;
+	case FAILOVER_CONSISTENT:
+		return r->has_work ? LOSS_WORK : LOSS_DUMP;
+	case FAILOVER_UNCERTAIN:
+		return LOSS_UNCERTAIN;
+	default:
+		return LOSS_NONE;
+	}
+}
+
 /* Rewrites the record for the new client id, which has written nothing. */
 static void conclude(struct mysql_session *s)
 {
@@ -63,9 +77,14 @@ static void conclude(struct mysql_session *s)
 		r->transaction = FAILOVER_UNCERTAIN;
 	else if (t->command == TAKEOVER_ABANDONED && r->transaction == FAILOVER_EMPTY)
 		r->transaction = FAILOVER_BEGUN;
+	r->has_work |= t->command == TAKEOVER_ABANDONED; /* as far as the client knows */
 	if (r->transaction != FAILOVER_NO_TRANSACTION)
 		transaction_enter(s);
-	f->lost = r->transaction >= FAILOVER_BEGUN ? r->transaction : FAILOVER_NO_TRANSACTION;
+	s->loss = loss_of(r);
+	s->has_work = s->loss >= LOSS_WORK;
+	f->replayable.interrupted = r->transaction == FAILOVER_BEGUN &&
+				    r->outcome == FAILOVER_NOT_DONE &&
+				    t->command != TAKEOVER_ABANDONED;
 	r->sequence = 0;
 	r->unsure = false;
 	if (t->command != TAKEOVER_REPEATED)

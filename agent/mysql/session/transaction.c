@@ -1,6 +1,7 @@
 #include "agent/mysql/session/transaction.h"
 
 #include "agent/mysql/session/procedure.h"
+#include "agent/mysql/session/replayable.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/request/base/sessions.h"
@@ -42,6 +43,8 @@ void transaction_enter(struct mysql_session *s)
 	buf_clear(&s->read_log.entries);
 	session_begin_transaction(s->listed, s->chosen, s->read_only);
 	s->in_transaction = true;
+	s->has_work = false;
+	s->loss = LOSS_NONE;
 	s->failed = FAILED_NOT_ONLY;
 	s->serial_shard[0] = 0;
 	s->transaction_number = ++s->identity.transaction;
@@ -72,7 +75,8 @@ void transaction_begin_for_call(struct mysql_session *s)
 
 void transaction_leave(struct mysql_session *s)
 {
-	s->in_transaction = s->open = false;
+	s->in_transaction = s->open = s->has_work = false;
+	s->loss = LOSS_NONE;
 	read_views_done(s);
 }
 
@@ -221,7 +225,7 @@ bool transaction_ends_first(struct mysql_session *s)
 	if (!s->in_transaction || (!defines && d->kind != PLAN_BEGIN) ||
 	    (defines && s->read_only && transaction_defines(d))) /* it will be refused */
 		return false;
-	if (!s->open && !s->tried && !s->read_views.first) {
+	if (!s->open && !s->tried && !s->read_views.first && !s->loss) {
 		s->in_transaction = false;
 		return false;
 	}
@@ -245,10 +249,10 @@ static void aborted(struct mysql_session *s, const struct sql_answer *a)
 /* After a lost consistent snapshot every statement fails instead, since dump tools may go on. */
 bool transaction_aborts(struct mysql_session *s, const struct err *why)
 {
-	if (!s->in_transaction || (s->read_views.consistent && !s->open))
+	if (!s->in_transaction || s->loss || (s->read_views.consistent && !s->open))
 		return false;
 	if (!s->open) {
-		transaction_leave(s);
+		loss_begin(s);
 		return false;
 	}
 	s->aborted = *why;
@@ -261,6 +265,10 @@ bool transaction_aborts(struct mysql_session *s, const struct err *why)
 
 void transaction_end(struct mysql_session *s, enum sql_step step)
 {
+	if (step == SQL_STEP_COMMIT && loss_refuses_commit(s))
+		return;
+	s->has_work = false;
+	s->loss = LOSS_NONE;
 	if (!s->in_transaction) { /* for AND CHAIN */
 		s->read_only = s->variables.read_only;
 		s->chosen = s->variables.isolation;
@@ -308,10 +316,29 @@ void transaction_ended(struct mysql_session *s)
 	}
 }
 
+bool transaction_lost_contact(int status)
+{
+	return status == ERR_NOT_LEADER || status == ERR_UNKNOWN_OUTCOME || status == ERR_CLOSED ||
+	       status == ERR_UNREACHABLE;
+}
+
+/* The transaction of an atomic call is not the client's. */
+static void note_work(struct mysql_session *s)
+{
+	const struct run *run = &s->run;
+	bool may_write = run->d.kind == PLAN_WRITE ||
+			 (run->d.kind == PLAN_AUTO && !(run->flags & SQL_PLAIN));
+
+	s->has_work |=
+		s->open && (may_write || run->flags & SQL_LOCK) && !(s->atomic.on && s->atomic.own);
+}
+
 int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 {
 	int status = a->status;
 
+	if (s->run.step != SQL_STEP_NONE && s->failover)
+		replayable_stepped(s, a);
 	if (s->run.step != SQL_STEP_NONE && plain_reads_has_run(s, a))
 		plain_reads_log(s, a);
 	if (s->run.step != SQL_STEP_NONE && s->run.snapshot_client)
@@ -335,15 +362,15 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		s->tried = !s->open && (status == ERR_SQL || status == ERR_LOCKED ||
 					status == ERR_TIMEOUT || status == ERR_OUTDATED);
 		if (status == ERR_CONFLICT)
-			transaction_leave(s);
+			loss_begin(s);
+		note_work(s);
 		return status;
 	case SQL_STEP_NEXT:
-		/* The leader has failed, so the transaction is aborted. */
-		if (status == ERR_NOT_LEADER || status == ERR_UNKNOWN_OUTCOME ||
-		    status == ERR_CLOSED || status == ERR_UNREACHABLE)
+		if (transaction_lost_contact(status))
 			status = ERR_CONFLICT;
 		if (status == ERR_CONFLICT)
-			transaction_leave(s);
+			loss_begin(s);
+		note_work(s);
 		if (status == 0 && !(s->run.flags & SQL_PLAIN))
 			s->failed = FAILED_NOT_ONLY;
 		return status;
@@ -356,7 +383,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 	case SQL_STEP_ROLLBACK:
 		s->open = s->tried = false;
 		if (s->failed != FAILED_RELEASING)
-			transaction_leave(s);
+			loss_begin(s); /* after the client's own ROLLBACK, it has no work */
 		s->failed = FAILED_NOT_ONLY;
 		return 0;
 	}

@@ -41,6 +41,8 @@ void transaction_begin_for_call(struct mysql_session *s);
  * follows. */
 bool transaction_aborts(struct mysql_session *s, const struct err *why);
 void transaction_end(struct mysql_session *s, enum sql_step step);
+/* Does a step's status mean that the node which holds its transaction has failed? */
+bool transaction_lost_contact(int status);
 /* Applies the result of a step to the transaction; returns the status for the client. */
 int transaction_stepped(struct mysql_session *s, const struct sql_answer *a);
 void transaction_ended(struct mysql_session *s);

@@ -20,8 +20,8 @@
 
 struct proxied {
 	struct conf_user proxy;
-	uint64_t key_valid_ms;	     /* when its key was last found to be a user's */
-	struct buf items, positions; /* of the next message */
+	uint64_t key_valid_ms;		     /* when its key was last found to be a user's */
+	struct buf items, positions, values; /* of the next message */
 
 	/* end_session() clears everything from here on. */
 	struct ticket_keys keys;
@@ -76,7 +76,8 @@ static bool has_keys(struct mysql_conn *c)
 /* true: the secret was replaced, so the caller must send the ticket and all items again. */
 static bool needs_new_seals(struct mysql_conn *c, uint64_t now_ms)
 {
-	if (clock_elapsed(c->proxied->secret_checked_ms, now_ms) < KEY_CHECK_MS)
+	if (clock_elapsed(c->proxied->secret_checked_ms, now_ms) < KEY_CHECK_MS ||
+	    c->proxied->failover.replayable.replaying)
 		return false;
 	c->proxied->secret_checked_ms = now_ms;
 	if (!update_keys(c))
@@ -98,9 +99,12 @@ static void put_message(struct mysql_conn *c, struct relay_message m)
 
 	m.items = buf_slice(&p->items);
 	m.positions = buf_slice(&p->positions);
+	m.values = buf_slice(&p->values);
 	relay_put(&c->out, &m);
-	if (!buf_ok(&p->items) || !buf_ok(&p->positions) || p->saved.failed || !buf_ok(&c->out))
+	if (!buf_ok(&p->items) || !buf_ok(&p->positions) || !buf_ok(&p->values) ||
+	    p->saved.failed || !buf_ok(&c->out))
 		conn_drop(c);
+	buf_trim(&p->values, KEEP_BYTES);
 	buf_trim(&p->items, KEEP_BYTES);
 	buf_clear(&p->positions);
 }
@@ -201,20 +205,26 @@ static bool is_pinned(struct mysql_conn *c)
 static void put_done(struct mysql_conn *c)
 {
 	struct mysql_session *s = &c->session;
+	struct proxied *p = c->proxied;
 	bool tickets = has_tickets(c), logged_in = c->phase == PHASE_READY;
+	bool was_pinned = p->flags & RELAY_PINNED;
 
 	if (tickets && (needs_new_seals(c, s->since_ms) || is_ticket_due(c, s->since_ms)))
 		put_ticket(c);
 	if (tickets && logged_in) {
 		advance_record(c);
-		saved_put_all(s);
+		(p->failover.replayable.replaying ? saved_put_record : saved_put_all)(s);
 	}
 	put_positions(c);
-	c->proxied->flags = (logged_in ? RELAY_LOGGED_IN : 0) |
-			    (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
-			    (!tickets || is_pinned(c) ? RELAY_PINNED : 0);
+	p->flags = (logged_in ? RELAY_LOGGED_IN : 0) |
+		   (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
+		   (!tickets || is_pinned(c) ? RELAY_PINNED : 0);
+	enum relay_replay replay =
+		replayable_end_command(s, was_pinned || p->flags & RELAY_PINNED, &p->values);
+	ticket_seal_values(&p->keys, &p->values);
 	put_message(c, (struct relay_message){.kind = RELAY_DONE,
-					      .flags = c->proxied->flags,
+					      .flags = p->flags,
+					      .replay = replay,
 					      .group = group_of(c)});
 }
 
@@ -274,6 +284,15 @@ bool proxied_renew(struct mysql_conn *c)
 	return true;
 }
 
+bool proxied_report_loss(struct mysql_conn *c)
+{
+	if (c->phase != PHASE_READY || c->session.closing || c->proxied->responds ||
+	    !replayable_is_lost(&c->session))
+		return false;
+	put_message(c, (struct relay_message){.kind = RELAY_RENEWAL, .replay = RELAY_REPLAY_LOST});
+	return true;
+}
+
 /* kind: RELAY_CLOSED or RELAY_UNAVAILABLE. */
 static void refuse(struct mysql_conn *c, enum relay_kind kind, const char *why)
 {
@@ -293,6 +312,7 @@ static void end_session(struct mysql_conn *c)
 	c->session.failover = NULL;
 	c->session.saved = NULL;
 	takeover_done(&p->failover.takeover);
+	replayable_done(&p->failover.replayable);
 	saved_done(&p->saved);
 	memset((char *)p + kept, 0, sizeof *p - kept);
 }
@@ -332,6 +352,7 @@ bool proxied_hello(struct mysql_conn *c, struct slice payload)
 		c->proxied->proxy = user;
 		buf_init(&c->proxied->items, RELAY_BYTES_MAX);
 		buf_init(&c->proxied->positions, KEEP_BYTES);
+		buf_init(&c->proxied->values, RELAY_BYTES_MAX);
 		packet_in_init(&c->relay, RELAY_BYTES_MAX);
 		c->expects_relay = true;
 		become_spare(c);
@@ -344,6 +365,7 @@ void proxied_free(struct mysql_conn *c)
 	end_session(c);
 	buf_done(&c->proxied->items);
 	buf_done(&c->proxied->positions);
+	buf_done(&c->proxied->values);
 	packet_in_done(&c->relay);
 	free(c->proxied);
 }
@@ -391,13 +413,15 @@ static void taken_over(struct mysql_session *s, const struct err *failure)
 		put_done(conn_of(s));
 }
 
-static bool restore_items(struct mysql_conn *c)
+/* All but the first, which is the ticket. */
+static bool restore_items(struct mysql_conn *c, struct slice items)
 {
 	struct proxied *p = c->proxied;
-	struct rd r = rd_of(p->resume.items);
+	struct rd r = rd_of(items);
 	uint64_t key, previous = SAVED_TICKET;
 	struct slice value;
 
+	relay_item_next(&r, &key, &value);
 	for (; relay_item_next(&r, &key, &value); previous = key)
 		if (key <= previous || !ticket_open_item(&p->keys, key, &value) ||
 		    !saved_restore(&c->session, key, value))
@@ -418,7 +442,7 @@ static void resume_session(struct mysql_session *s, const struct err *failure)
 		refuse(c, RELAY_UNAVAILABLE, failure->text);
 	else if (!login_with_ticket(c, &p->ticket))
 		refuse(c, RELAY_CLOSED, "its account has changed, or does not match at this node");
-	else if (!restore_items(c))
+	else if (!restore_items(c, p->resume.items))
 		refuse(c, RELAY_CLOSED, "its state cannot be restored");
 	else
 		takeover_begin(s, p->ticket.client, command, taken_over);
@@ -461,7 +485,6 @@ static void resume(struct mysql_conn *c, const struct relay_message *m)
 		refuse(c, RELAY_CLOSED, "its ticket has expired; check the nodes' clocks");
 	} else {
 		p->resume = *m;
-		p->resume.items = slice_of(r.p, rd_left(&r));
 		memcpy(c->salt, p->ticket.salt, sizeof c->salt);
 		if (p->ticket.account[0])
 			takeover_catch_up(&c->session, 0, resume_session);
@@ -502,6 +525,7 @@ static void begin_session(struct mysql_conn *c, const struct relay_message *m)
 	s->failover = &p->failover;
 	s->saved = &p->saved;
 	saved_init(s->saved, put_item);
+	replayable_init(&p->failover.replayable, m->flags & RELAY_REPLAYS);
 	session_new_command(s);
 	conn_begin_login(c);
 	c->server->proxied_n++;
@@ -518,12 +542,43 @@ static void begin_session(struct mysql_conn *c, const struct relay_message *m)
 
 /* --- messages from the proxy --- */
 
+/* The record stays the present one, since it says what a further takeover must fence. */
+static void rewind_session(struct mysql_conn *c, struct slice items)
+{
+	struct failover_record *r = &c->proxied->failover.record, present = *r;
+
+	replayable_rewind(&c->session);
+	login_variables(c);
+	bool restored = restore_items(c, items);
+	replayable_begin(&c->session, r->transaction == FAILOVER_EMPTY, restored);
+	*r = present;
+	put_done(c);
+}
+
+static void take_replay(struct mysql_conn *c, struct relay_message *m)
+{
+	if (m->kind == RELAY_REWIND) {
+		rewind_session(c, m->items);
+	} else if (m->kind == RELAY_VALUES) {
+		bool valid = ticket_open_values(&c->proxied->keys, &m->values);
+		replayable_expect(&c->session, valid ? &m->values : NULL);
+	} else {
+		replayable_finish(&c->session);
+		put_done(c);
+	}
+}
+
 static bool is_expected(const struct mysql_conn *c, enum relay_kind kind)
 {
 	if (c->session.state == SESSION_NOTIFIES)
 		return kind == RELAY_ACKNOWLEDGE;
 	if (c->phase == PHASE_SPARE)
 		return kind == RELAY_OPEN || kind == RELAY_RESUME;
+	if (kind == RELAY_REWIND)
+		return c->session.loss && !c->proxied->responds && !c->changing &&
+		       c->proxied->failover.replayable.wanted;
+	if (kind == RELAY_VALUES || kind == RELAY_REPLAYED)
+		return c->proxied->failover.replayable.replaying && !c->proxied->responds;
 	return kind == RELAY_PACKET || (kind == RELAY_RELEASE && !c->proxied->responds &&
 					!c->changing && !c->session.in_transaction);
 }
@@ -544,6 +599,8 @@ bool proxied_take(struct mysql_conn *c)
 		c->session.state = SESSION_SUBMITS;
 	} else if (m.kind == RELAY_RELEASE) {
 		become_spare(c);
+	} else if (m.kind >= RELAY_REWIND) {
+		take_replay(c, &m);
 	} else {
 		begin_session(c, &m);
 	}

@@ -30,5 +30,7 @@ void proxied_report(struct mysql_conn *c);
 void proxied_request_file(struct mysql_conn *c);
 /* Call it now and then while the session is idle. true: there is a new ticket to write. */
 bool proxied_renew(struct mysql_conn *c);
+/* The same, but more often. true: its transaction is lost, and the proxy can replay it now. */
+bool proxied_report_loss(struct mysql_conn *c);
 
 #endif

@@ -404,6 +404,9 @@ static void sweep(struct mysql_loop *l, uint64_t now_ms)
 					 at->id, at->host, why, (unsigned long long)left_out);
 			conn_drop(c);
 			serve(c);
+		} else if (c->proxied && at->state == SESSION_IDLE && c->out.len == 0 &&
+			   proxied_report_loss(c)) {
+			serve(c);
 		} else if (!session_is_busy(at) && c->out.len == 0 &&
 			   session_waited_ms(at, now_ms) > REST_MS) {
 			conn_rest(c, 0);

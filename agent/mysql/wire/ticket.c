@@ -5,6 +5,7 @@
 
 #define SEAL_BYTES 16
 #define PURPOSE_POSITIONS UINT64_MAX /* any other purpose is a connection id */
+#define PURPOSE_VALUES UINT64_MAX    /* any other is an item's key */
 
 /* BLAKE2b of a number and some bytes. */
 static void hash(struct slice key, uint64_t number, struct slice data, uint8_t *ret_hash, size_t n)
@@ -28,6 +29,8 @@ void ticket_derive_keys(struct slice secret, uint64_t incarnation, const char *p
 	hash(root, connection, slice_str(proxy), ret_keys->items, sizeof ret_keys->items);
 	hash(root, PURPOSE_POSITIONS, slice_str(""), ret_keys->positions,
 	     sizeof ret_keys->positions);
+	hash(slice_of(ret_keys->items, sizeof ret_keys->items), PURPOSE_VALUES, slice_str(""),
+	     ret_keys->values, sizeof ret_keys->values);
 	ret_keys->incarnation = incarnation;
 }
 
@@ -53,6 +56,27 @@ bool ticket_open_item(const struct ticket_keys *k, uint64_t key, struct slice *v
 	value->n -= sizeof seal;
 	hash(slice_of(k->items, sizeof k->items), key, *value, seal, sizeof seal);
 	return sodium_memcmp(seal, value->p + value->n, sizeof seal) == 0;
+}
+
+void ticket_seal_values(const struct ticket_keys *k, struct buf *values)
+{
+	uint8_t seal[crypto_shorthash_BYTES];
+
+	if (!values->len)
+		return;
+	crypto_shorthash(seal, values->data, values->len, k->values);
+	buf_append(values, seal, sizeof seal);
+}
+
+bool ticket_open_values(const struct ticket_keys *k, struct slice *values)
+{
+	uint8_t seal[crypto_shorthash_BYTES];
+
+	if (values->n <= sizeof seal)
+		return values->n == 0;
+	values->n -= sizeof seal;
+	crypto_shorthash(seal, values->p, values->n, k->values);
+	return sodium_memcmp(seal, values->p + values->n, sizeof seal) == 0;
 }
 
 uint64_t ticket_seal_position(const struct ticket_keys *k, uint8_t group, uint64_t index)

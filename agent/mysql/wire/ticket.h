@@ -18,7 +18,7 @@
 
 struct ticket_keys {
 	uint64_t incarnation; /* 0: there are no keys yet */
-	uint8_t items[32], positions[16];
+	uint8_t items[32], positions[16], values[16];
 };
 void ticket_derive_keys(struct slice secret, uint64_t incarnation, const char *proxy,
 			uint32_t connection, struct ticket_keys *ret_keys);
@@ -27,6 +27,10 @@ void ticket_derive_keys(struct slice secret, uint64_t incarnation, const char *p
 void ticket_seal_item(const struct ticket_keys *k, uint64_t key, struct slice value, struct buf *b);
 /* Removes the seal from *value. false: it is not valid. */
 bool ticket_open_item(const struct ticket_keys *k, uint64_t key, struct slice *value);
+/* The same for a command's generated values, which are in *values. Every command of a transaction
+ * needs this, so it is a shorter and faster hash. */
+void ticket_seal_values(const struct ticket_keys *k, struct buf *values);
+bool ticket_open_values(const struct ticket_keys *k, struct slice *values);
 uint64_t ticket_seal_position(const struct ticket_keys *k, uint8_t group, uint64_t index);
 
 /* Stands for a login. Before that it has only the salt, so that the login can be repeated at

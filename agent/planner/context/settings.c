@@ -59,6 +59,7 @@ static const struct setting settings[] = {
 	{"drover_read_consistency", "session", SETTING_WORD, "session stale linearizable"},
 	{"drover_replication_role", "origin", SETTING_WORD, "origin replica"},
 	{"drover_schema_rules", "default", SETTING_WORD, "default mysql mariadb"},
+	{"drover_transaction_replay", "ON", SETTING_SWITCH, NULL},
 	{"enforce_gtid_consistency", "OFF", SETTING_FIXED, NULL},
 	{"eq_range_index_dive_limit", "200", SETTING_WHOLE, "0 4294967295"},
 	{"error_count", "0", SETTING_FIXED, NULL},

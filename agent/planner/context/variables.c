@@ -391,6 +391,7 @@ static void settle(struct variables *v)
 	v->snapshot_isolation = variables_on(v, "innodb_snapshot_isolation");
 	v->plan_cache = variables_on(v, "drover_plan_cache");
 	v->replicates = position_of(v, "drover_replication_role");
+	v->replays = variables_on(v, "drover_transaction_replay");
 	v->safe_updates = variables_on(v, "sql_safe_updates");
 	v->autocommit = variables_on(v, "autocommit");
 	v->foreign_key_checks = variables_on(v, "foreign_key_checks");

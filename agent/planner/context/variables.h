@@ -71,6 +71,7 @@ struct variables {
 	bool plan_cache;		 /* drover_plan_cache */
 	enum sql_level read_consistency; /* drover_read_consistency */
 	bool replicates;		 /* drover_replication_role */
+	bool replays;			 /* drover_transaction_replay */
 	enum isolation isolation;	 /* transaction_isolation */
 	bool snapshot_isolation;	 /* innodb_snapshot_isolation */
 	/* What the settings mean for every statement; 0: no limit. */

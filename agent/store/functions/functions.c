@@ -1,6 +1,7 @@
 #include "agent/store/functions/functions.h"
 
 #include "agent/store/functions/argument.h"
+#include "agent/store/functions/local.h"
 #include "common/mysql/text.h"
 
 #include <math.h>
@@ -295,12 +296,9 @@ static void truncate_number(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void random_number(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	uint64_t bits;
-
 	(void)n;
 	(void)values;
-	sqlite3_randomness(sizeof bits, &bits);
-	sqlite3_result_double(c, (double)(bits >> 11) * 0x1p-53);
+	sqlite3_result_double(c, (double)(local_random() >> 11) * 0x1p-53);
 }
 
 static void uuid(sqlite3_context *c, int n, sqlite3_value **values)
@@ -310,7 +308,8 @@ static void uuid(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	(void)values;
-	sqlite3_randomness(sizeof b, b);
+	for (size_t at = 0; at < sizeof b; at += sizeof(uint64_t))
+		memcpy(b + at, &(uint64_t){local_random()}, sizeof(uint64_t));
 	b[6] = (uint8_t)((b[6] & 0x0f) | 0x40);
 	b[8] = (uint8_t)((b[8] & 0x3f) | 0x80);
 	snprintf(text, sizeof text,

@@ -7,6 +7,8 @@
 #include "common/mysql/number.h"
 #include "common/mysql/session_notes.h"
 
+#include <endian.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +26,7 @@ static _Thread_local struct slice statement, user;
 static _Thread_local bool is_replica;
 static _Thread_local struct registers *frames;
 static _Thread_local uint64_t began_us; /* 0: nothing has asked yet */
+static _Thread_local struct local_given given;
 
 void local_begin(struct slice sql)
 {
@@ -54,8 +57,32 @@ void local_forget_registers(void)
 	}
 }
 
+struct local_given local_give(struct local_given next)
+{
+	struct local_given previous = given;
+
+	given = next;
+	return previous;
+}
+
+/* The time is part of the key, since UUIDs from 64 bits alone would repeat too soon. */
+uint64_t local_random(void)
+{
+	const uint64_t key[] = {htole64(given.seed), htole64(given.time_us)};
+	uint64_t number = htole64(given.drawn_n++), bits;
+
+	if (given.seed)
+		crypto_shorthash((uint8_t *)&bits, (const uint8_t *)&number, sizeof number,
+				 (const uint8_t *)key);
+	else
+		sqlite3_randomness(sizeof bits, &bits);
+	return le64toh(bits);
+}
+
 uint64_t local_wall_us(void)
 {
+	if (given.time_us)
+		return given.time_us;
 	if (!began_us || !statement.p)
 		began_us = clock_wall_us();
 	return began_us;

@@ -27,6 +27,15 @@ void local_set_user(struct slice account);
 /* Sets the setting "replica", which no note can: a client could write one. */
 void local_set_replicates(bool replicates);
 void local_forget_registers(void);
+/* What a request prescribes, so that its transaction can be replayed (sql_request.time_us). */
+struct local_given {
+	uint64_t time_us, seed; /* 0: not given */
+	uint64_t drawn_n;	/* random numbers so far */
+};
+/* Returns the previous ones. */
+struct local_given local_give(struct local_given next);
+/* For RAND() and UUID(). */
+uint64_t local_random(void);
 /* The time since 1970, which is constant within a statement. */
 uint64_t local_wall_us(void);
 /* A setting as a number, or -1. */

@@ -1,6 +1,6 @@
 /* MySQL's date and time functions: functions.h. */
 #include "agent/store/functions/functions.h"
-#include "common/clock.h"
+#include "agent/store/functions/local.h"
 #include "common/gregorian.h"
 
 #include <ctype.h>
@@ -95,7 +95,7 @@ static void answer(sqlite3_context *c, struct moment m)
 static void now(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *which = sqlite3_user_data(c);
-	int64_t us = (int64_t)clock_wall_us(), unit = SECOND_US;
+	int64_t us = (int64_t)local_wall_us(), unit = SECOND_US;
 	char text[16];
 
 	for (int digits = n > 0 ? sqlite3_value_int(values[0]) : 0; digits > 0 && unit > 1;
@@ -113,7 +113,7 @@ static void now(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void unix_timestamp(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment m = {.us = (int64_t)clock_wall_us()};
+	struct moment m = {.us = (int64_t)local_wall_us()};
 
 	if (n == 0)
 		sqlite3_result_int64(c, m.us / SECOND_US);

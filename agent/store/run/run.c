@@ -1,6 +1,7 @@
 #include "agent/store/run/run.h"
 
 #include "agent/store/base/insert_ids.h"
+#include "agent/store/functions/local.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
@@ -619,6 +620,8 @@ int run_request(struct run *run)
 	bool internal = run->c->internal;
 	run->c->statement_ms_max = time_limit_ms(run);
 	const struct store_request *outer = require_for(run->c, r);
+	struct local_given outer_given =
+		local_give((struct local_given){.time_us = r->sql->time_us, .seed = r->sql->seed});
 	run->c->stop = r->stop;
 	run->c->internal = false;
 	sqlite3_set_last_insert_rowid(run->c->db, 0);
@@ -662,6 +665,7 @@ int run_request(struct run *run)
 	r->status = code;
 	r->took_us = clock_mono_us() - began_us;
 	require_for(run->c, outer);
+	local_give(outer_given);
 	run->c->stop = NULL;
 	run->c->internal = internal;
 	run->c->statement_ms_max = own_ms_max;

@@ -20,11 +20,11 @@ threads = ThreadPoolExecutor(64)
 
 
 class Proxy:
-    def __init__(self, name="proxy"):
+    def __init__(self, name="proxy", flags=()):
         self.path = f"{directory}/{name}.sock"
         with open(f"{directory}/{name}.log", "w") as log:
             self.process = subprocess.Popen([cluster.drover, "-c", cluster.ini, "proxy", "--socket",
-                                             self.path, "--drain", "1s"], stderr=log)
+                                             self.path, "--drain", "1s", *flags], stderr=log)
         atexit.register(self.stop)
         eventually(lambda: "ready on" in Path(log.name).read_text(), True)
 

@@ -1,0 +1,89 @@
+/* The node's part in replaying a proxy's transaction (console/proxy/replay.h): it tells the proxy
+ * which commands to keep, and gives their statements the values that they had.
+ *
+ * In a transaction that the proxy keeps, the session chooses each statement's time and the seed of
+ * its random values, and the store reports the AUTO_INCREMENT numbers. These go to the proxy with
+ * the end of the command, and come back before the command is replayed.
+ *
+ * Invariants:
+ *   - A command is kept only if it has had no effect outside its transaction and the saved state of
+ *     its session (saved.h).
+ *   - A replayed command has no such effect either, even if it takes another path through a
+ *     routine: the request is refused, and the replay has diverged.
+ *   - During a replay the proxy's items stay those of the lost transaction, except for the ticket
+ *     and the record. So another node can take over at any time.
+ *
+ * A transaction WITH CONSISTENT SNAPSHOT is not replayed, since its client may depend on when the
+ * snapshot was taken. Bounds: REPLAYABLE_VALUES_BYTES_MAX for the values of one command.
+ *
+ * Threads: the one that owns the session.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_REPLAYABLE_H
+#define DROVER_AGENT_MYSQL_SESSION_REPLAYABLE_H
+
+#include "common/proto/relay.h"
+#include "common/proto/sql.h"
+
+#define REPLAYABLE_VALUES_BYTES_MAX (256u << 10)
+
+struct mysql_session;
+
+/* What is generated for one statement. */
+struct generated {
+	uint64_t pass; /* run.passes; 0: there is no statement */
+	uint64_t time_us, seed;
+	struct buf ids; /* sql_answer.ids */
+	bool spent;	/* a write has used them */
+};
+
+struct replayable {
+	bool wanted;		   /* the proxy can replay */
+	enum relay_replay verdict; /* on the transaction, after the last command */
+	bool replaying, diverged;
+	/* Where the transaction is open: its group, and that group's leader at its first step. */
+	uint32_t group;
+	uint64_t term, leader;
+
+	/* Of the current command: */
+	bool acted;	  /* it may have had an effect that a replay must not repeat */
+	bool durable;	  /* that effect may be a committed write */
+	bool interrupted; /* a node's failure or a change of leader has ended its transaction */
+	struct generated current;
+	struct buf values; /* of its earlier statements; in a replay, of all */
+	size_t values_at;  /* in a replay: what has been used */
+
+	uint8_t seed_key[16];
+	uint64_t seeds_n;
+};
+
+void replayable_init(struct replayable *r, bool wanted);
+void replayable_done(struct replayable *r);
+
+/* --- for the statements of a proxy's session --- */
+
+/* Before an effect outside the transaction. true: this is a replay, and the statement has been
+ * failed. */
+bool replayable_refuses_effect(struct mysql_session *s);
+/* The same for a request, once run.identity is set. */
+bool replayable_refuses_request(struct mysql_session *s);
+/* Sets the request's fields for a replay. They are valid until its answer is taken. */
+void replayable_fill(struct mysql_session *s, struct sql_request *head);
+/* Call it with the answer to each step, before that changes the transaction. */
+void replayable_stepped(struct mysql_session *s, const struct sql_answer *a);
+
+/* --- for the wire layer --- */
+
+/* Ends a command, after failover_command_ended(). `pinned`: the session is or was. Appends the
+ * values of a command that is to be kept. */
+enum relay_replay replayable_end_command(struct mysql_session *s, bool pinned, struct buf *values);
+/* Has the idle session's transaction been lost to a new leader? */
+bool replayable_is_lost(const struct mysql_session *s);
+/* Discards the session's state. The caller restores that of the checkpoint, and then calls begin,
+ * with `restored` false if that has failed. */
+void replayable_rewind(struct mysql_session *s);
+void replayable_begin(struct mysql_session *s, bool in_transaction, bool restored);
+/* Takes the values for the next command. NULL: their seal is not valid. */
+void replayable_expect(struct mysql_session *s, const struct slice *values);
+void replayable_finish(struct mysql_session *s);
+
+#endif

@@ -1,0 +1,228 @@
+#include "console/proxy/replay.h"
+
+#define KEEP_BYTES 4096
+
+void replay_init(struct replay *r, struct replays *all, struct items *items)
+{
+	*r = (struct replay){.all = all, .items = items};
+	buf_init(&r->log, REPLAY_LOG_BYTES_MAX);
+	buf_init(&r->changes, RELAY_BYTES_MAX + REPLAY_LOG_BYTES_MAX);
+}
+
+static void count_bytes(struct replay *r)
+{
+	r->all->log_bytes -= r->counted_bytes;
+	r->counted_bytes = r->log.len + r->changes.len;
+	r->all->log_bytes += r->counted_bytes;
+}
+
+void replay_done(struct replay *r)
+{
+	buf_done(&r->log);
+	buf_done(&r->changes);
+	count_bytes(r);
+	replay_interrupt(r);
+}
+
+void replay_interrupt(struct replay *r)
+{
+	XXH3_freeState(r->parts);
+	r->parts = NULL;
+	r->phase = REPLAY_OFF;
+}
+
+/* --- the log --- */
+
+/* Makes the present the checkpoint. If that fails, so does the next replay_update_items(). */
+static void empty_log(struct replay *r)
+{
+	if (!r->log.len && !r->changes.len && buf_ok(&r->log))
+		return;
+	bool updated = buf_ok(&r->changes) && items_update(r->items, buf_slice(&r->changes));
+	buf_trim(&r->log, KEEP_BYTES);
+	buf_trim(&r->changes, KEEP_BYTES);
+	r->changes.failed = !updated;
+	r->result_bytes = 0;
+	count_bytes(r);
+}
+
+void replay_prevent(struct replay *r, enum replay_failure obstacle)
+{
+	if (!r->obstacle)
+		r->obstacle = obstacle;
+	empty_log(r);
+}
+
+static void check_bounds(struct replay *r)
+{
+	count_bytes(r);
+	if (!buf_ok(&r->log) || r->counted_bytes > REPLAY_LOG_BYTES_MAX ||
+	    r->result_bytes > REPLAY_RESULT_BYTES_MAX || r->all->log_bytes > REPLAY_TOTAL_BYTES_MAX)
+		replay_prevent(r, REPLAY_TOO_LARGE);
+}
+
+bool replay_update_items(struct replay *r, struct slice changes)
+{
+	if (!r->log.len)
+		return buf_ok(&r->changes) && items_update(r->items, changes);
+	buf_append(&r->changes, changes.p, changes.n);
+	/* A replay needs its log to the end, and its last message has all items. */
+	if (!r->phase)
+		check_bounds(r);
+	return buf_ok(&r->changes);
+}
+
+bool replay_put_items(const struct replay *r, struct buf *b)
+{
+	struct items present = {0};
+
+	items_put(r->items, b);
+	if (!r->changes.len || !buf_ok(b))
+		return buf_ok(b) && buf_ok(&r->changes);
+	bool ok = items_update(&present, buf_slice(b)) &&
+		  items_update(&present, buf_slice(&r->changes));
+	buf_clear(b);
+	items_put(&present, b);
+	items_done(&present);
+	return ok && buf_ok(b);
+}
+
+void replay_note_part(struct replay *r, struct slice part)
+{
+	if (!replay_is_possible(r))
+		return;
+	if (!r->parts && (r->parts = XXH3_createState()))
+		XXH3_128bits_reset_withSeed(r->parts, r->all->seed);
+	if (!r->parts) {
+		replay_prevent(r, REPLAY_TOO_LARGE);
+		return;
+	}
+	XXH3_128bits_update(r->parts, part.p, part.n);
+	r->result_bytes += r->phase ? 0 : part.n;
+}
+
+/* It does not depend on where the response was divided. */
+static XXH128_hash_t take_digest(struct replay *r, struct slice rest)
+{
+	if (!r->parts)
+		return XXH3_128bits_withSeed(rest.p, rest.n, r->all->seed);
+	XXH3_128bits_update(r->parts, rest.p, rest.n);
+	XXH128_hash_t digest = XXH3_128bits_digest(r->parts);
+	XXH3_freeState(r->parts);
+	r->parts = NULL;
+	return digest;
+}
+
+static enum replay_failure obstacle_of(enum relay_replay verdict)
+{
+	return verdict == RELAY_REPLAY_TURNED_OFF  ? REPLAY_TURNED_OFF
+	       : verdict == RELAY_REPLAY_TOO_LARGE ? REPLAY_TOO_LARGE
+						   : REPLAY_UNREPEATABLE;
+}
+
+void replay_give_up(struct replay *r)
+{
+	replay_prevent(r, REPLAY_UNREPEATABLE);
+	if (!r->failed)
+		r->all->counters->replay_failures[r->obstacle]++;
+	r->failed = true;
+}
+
+static void end_transaction(struct replay *r)
+{
+	empty_log(r);
+	r->result_bytes = 0;
+	r->obstacle = REPLAY_POSSIBLE;
+	r->failed = false;
+	r->tries = 0;
+}
+
+/* A command in the log is its digest as two u64, and the values and packets as byte strings. */
+void replay_note_command(struct replay *r, const struct relay_message *done, struct slice packets,
+			 struct slice response)
+{
+	if (done->replay == RELAY_REPLAY_KEEP && replay_is_possible(r)) {
+		XXH128_hash_t digest = take_digest(r, response);
+		wire_u64(&r->log, digest.low64);
+		wire_u64(&r->log, digest.high64);
+		wire_bytes(&r->log, done->values);
+		wire_bytes(&r->log, packets);
+		r->result_bytes += response.n;
+		check_bounds(r);
+		return;
+	}
+	replay_interrupt(r);
+	if (done->replay == RELAY_REPLAY_LOST)
+		replay_give_up(r);
+	if (!done->replay || !(done->flags & RELAY_IN_TRANSACTION))
+		end_transaction(r);
+	else
+		replay_prevent(r, obstacle_of(done->replay));
+}
+
+/* --- running it again --- */
+
+void replay_resumed(struct replay *r, const struct relay_message *done, struct buf *out)
+{
+	struct buf items;
+
+	if (!done->replay) {
+		end_transaction(r);
+		return;
+	}
+	if (r->tries == REPLAY_TRIES_MAX)
+		replay_prevent(r, REPLAY_INTERRUPTED);
+	if (done->replay != RELAY_REPLAY_LOST || !r->log.len) {
+		replay_give_up(r);
+		return;
+	}
+	r->tries++;
+	r->phase = REPLAY_REWINDING;
+	r->next = 0;
+	buf_init(&items, RELAY_BYTES_MAX);
+	items_put(r->items, &items);
+	relay_put(out, &(struct relay_message){.kind = RELAY_REWIND, .items = buf_slice(&items)});
+	out->failed |= !buf_ok(&items);
+	buf_done(&items);
+}
+
+static void put_next(struct replay *r, struct buf *out)
+{
+	struct rd rd = rd_of(slice_from(buf_slice(&r->log), r->next));
+
+	if (!rd_left(&rd)) {
+		r->phase = REPLAY_ENDING;
+		relay_put(out, &(struct relay_message){.kind = RELAY_REPLAYED});
+		return;
+	}
+	r->phase = REPLAY_RUNNING;
+	r->wanted.low64 = rd_u64(&rd);
+	r->wanted.high64 = rd_u64(&rd);
+	relay_put(out, &(struct relay_message){.kind = RELAY_VALUES,
+					       .replay = RELAY_REPLAY_KEEP,
+					       .values = rd_bytes(&rd)});
+	struct slice packets = rd_bytes(&rd);
+	buf_append(out, packets.p, packets.n);
+	r->next = r->log.len - rd_left(&rd);
+}
+
+bool replay_continue(struct replay *r, const struct relay_message *done, struct slice response,
+		     struct buf *out)
+{
+	if (done->replay == RELAY_REPLAY_LOST)
+		return false;
+	if (r->phase == REPLAY_ENDING) {
+		r->phase = REPLAY_OFF;
+		r->tries = 0;
+		r->all->counters->replays++;
+		check_bounds(r);
+		return true;
+	}
+	if (done->replay != RELAY_REPLAY_KEEP || !r->log.len ||
+	    (r->phase == REPLAY_RUNNING && !XXH128_isEqual(take_digest(r, response), r->wanted))) {
+		replay_prevent(r, REPLAY_DIFFERENT);
+		return false;
+	}
+	put_next(r, out);
+	return true;
+}
