@@ -15,7 +15,8 @@ for node in 1 2 3; do
 done
 must start all
 wait_for 60 log_has 1 'feature level [5-9]'
-for case in ${CASES:-killed_node new_leader frozen_node failure_during_a_replay commit_in_flight without_replay}; do
+for case in ${CASES:-killed_node new_leader frozen_node failure_during_a_replay commit_in_flight new_databases \
+	without_replay}; do
 	python_checks proxy_replay.py "$case"
 done
 verify_ok 'all nodes have the same data'

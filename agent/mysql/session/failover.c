@@ -194,6 +194,29 @@ static bool is_executed(const struct failover *f)
 	return f->record.outcome == FAILOVER_EXECUTED && !f->wrote;
 }
 
+/* Is it the second write of a lone CREATE DATABASE, which stores the collation? */
+static bool completes_database(const struct mysql_session *s)
+{
+	const struct failover *f = s->failover;
+
+	return s->run.d.kind == PLAN_WRITE && s->run.d.collation && f->wrote &&
+	       f->record.intent == FAILOVER_WRITE;
+}
+
+/* That write does no harm if it is repeated. So the record says that the command's one write has
+ * been executed, whether or not this one will be. */
+static void declare_completion(struct mysql_session *s)
+{
+	struct failover_record *r = &s->failover->record;
+
+	if (r->outcome != FAILOVER_EXECUTED) {
+		r->outcome = FAILOVER_EXECUTED;
+		r->executed_client = s->identity.client;
+		r->executed_sequence = (s->identity.sequence - 1) | SQL_FENCED;
+	}
+	r->sequence = s->identity.sequence;
+}
+
 /* Does the proxy's copy of the record cover what this one does? Without a ticket it has none. */
 static bool proxy_has_record(const struct mysql_session *s)
 {
@@ -223,6 +246,10 @@ bool failover_prepare_request(struct mysql_session *s)
 	}
 	/* It stays set if the request fails before it is sent. */
 	f->unsent |= cover_request(s);
+	if (identity->sequence && completes_database(s)) {
+		declare_completion(s);
+		return true;
+	}
 	if (identity->sequence)
 		f->unsent |= declare(s, intent_of(s));
 	INVARIANT(f->unsent || proxy_has_record(s));
@@ -284,6 +311,12 @@ bool failover_takes_answer(struct mysql_session *s, const struct sql_answer *a)
 	/* With another schema, this plan may not fit the stored results. */
 	if (is_executed(f) && !a->status && a->results_n != run->d.statements_n) {
 		refuse_lost_result(s);
+		return true;
+	}
+	/* The node before this one has stored the collation too. */
+	if (a->status == ERR_SQL && completes_database(s) &&
+	    f->record.executed_client != s->identity.client) {
+		query_succeed(s, 1, 0);
 		return true;
 	}
 	f->wrote |= !a->status && run->step == SQL_STEP_NONE;

@@ -5,6 +5,8 @@
 #include "agent/mysql/session/session.h"
 #include "common/proto/relay.h"
 
+#include <xxhash.h>
+
 #define KEEP_BYTES 1024
 
 void saved_init(struct saved *v, saved_take *take)
@@ -13,6 +15,7 @@ void saved_init(struct saved *v, saved_take *take)
 	buf_init(&v->record, RELAY_BYTES_MAX);
 	buf_init(&v->status, RELAY_BYTES_MAX);
 	buf_init(&v->value, RELAY_BYTES_MAX);
+	buf_init(&v->hashes, VARIABLES_MAX * sizeof(uint64_t));
 	buf_init(&v->removed, RELAY_BYTES_MAX);
 }
 
@@ -21,6 +24,7 @@ void saved_done(struct saved *v)
 	buf_done(&v->record);
 	buf_done(&v->status);
 	buf_done(&v->value);
+	buf_done(&v->hashes);
 	buf_done(&v->removed);
 }
 
@@ -104,36 +108,76 @@ static struct my_type get_type(struct rd *r)
 	return t;
 }
 
-static void put_variables(const struct variables *all, struct buf *b)
+static void put_variable(const struct variable *v, struct buf *b)
 {
-	wire_u16(b, all->named_collation);
-	wire_varint(b, all->n);
-	for (uint32_t i = 0; i < all->n; i++) {
-		const struct variable *v = &all->items[i];
-		wire_str(b, v->name);
-		wire_u8(b, (uint8_t)v->type);
-		wire_bytes(b, buf_slice(&v->text));
-		put_type(v->as, b);
-		put_type(v->text_as, b);
-	}
+	wire_str(b, v->name);
+	wire_u8(b, (uint8_t)v->type);
+	wire_bytes(b, buf_slice(&v->text));
+	put_type(v->as, b);
+	put_type(v->text_as, b);
 }
 
-static bool restore_variables(struct variables *all, struct rd *r)
+/* Passes on those that differ from what the proxy has at their position. */
+static void put_each_variable(struct mysql_session *s)
 {
-	struct variable items[VARIABLES_MAX];
-	struct variables values = {.items = items, .named_collation = rd_u16(r)};
-	uint64_t n = rd_varint(r);
+	struct saved *v = s->saved;
+	uint32_t n = s->variables.n;
 
-	for (; values.n < n && values.n < VARIABLES_MAX; values.n++) {
-		struct variable *v = &items[values.n];
-		rd_text(r, v->name, sizeof v->name);
-		v->type = rd_u8(r);
-		struct slice text = rd_bytes(r);
-		v->text = (struct buf){.data = (uint8_t *)text.p, .len = text.n}; /* only read */
-		v->as = get_type(r);
-		v->text_as = get_type(r);
+	while (v->hashes.len < n * sizeof(uint64_t) && buf_ok(&v->hashes))
+		wire_u64(&v->hashes, 0);
+	v->failed |= !buf_ok(&v->hashes);
+	for (uint32_t i = 0; i < v->hashes.len / sizeof(uint64_t); i++) {
+		uint8_t *known = v->hashes.data + i * sizeof(uint64_t);
+		if (i < n)
+			put_variable(&s->variables.items[i], &v->value);
+		uint64_t hash =
+			XXH3_64bits_withSeed(v->value.data, v->value.len, s->identity.client);
+		if (memcmp(known, &hash, sizeof hash) != 0)
+			pass_on(s, SAVED_VARIABLE + i, NULL);
+		memcpy(known, &hash, sizeof hash);
+		buf_clear(&v->value);
 	}
-	return rd_ok(r) && values.n == n && variables_replace(all, &values);
+	buf_trim(&v->value, KEEP_BYTES);
+}
+
+static void put_variables(struct mysql_session *s)
+{
+	const struct variables *all = &s->variables;
+	struct buf *b = &s->saved->value;
+	bool apart = s->saved->splits_variables;
+
+	wire_u16(b, all->named_collation);
+	wire_varint(b, apart ? 0 : all->n);
+	for (uint32_t i = 0; i < all->n && !apart; i++)
+		put_variable(&all->items[i], b);
+	pass_on(s, SAVED_VARIABLES, NULL);
+	if (apart)
+		put_each_variable(s);
+}
+
+static bool restore_variable(struct restoring *to, struct rd *r)
+{
+	if (to->variables.n == VARIABLES_MAX)
+		return false;
+	struct variable *v = &to->each[to->variables.n++];
+
+	rd_text(r, v->name, sizeof v->name);
+	v->type = rd_u8(r);
+	struct slice text = rd_bytes(r);
+	v->text = (struct buf){.data = (uint8_t *)text.p, .len = text.n}; /* only read */
+	v->as = get_type(r);
+	v->text_as = get_type(r);
+	return rd_ok(r);
+}
+
+static bool restore_variables(struct restoring *to, struct rd *r)
+{
+	to->variables.items = to->each;
+	to->variables.named_collation = rd_u16(r);
+	for (uint64_t n = rd_varint(r); n; n--)
+		if (!restore_variable(to, r))
+			return false;
+	return rd_ok(r);
 }
 
 static void put_prepared(const struct mysql_prepared *p, struct buf *b)
@@ -189,6 +233,8 @@ void saved_touch_all(struct mysql_session *s)
 	buf_clear(&s->saved->record);
 	buf_clear(&s->saved->status);
 	s->variables.changed = true;
+	if (s->saved->hashes.len)
+		memset(s->saved->hashes.data, 0, s->saved->hashes.len);
 	for (struct mysql_prepared *p = s->prepared; p; p = p->next)
 		p->used = p->changed = true;
 }
@@ -215,8 +261,7 @@ void saved_put_all(struct mysql_session *s)
 	pass_on(s, SAVED_STATUS, &v->status);
 	if (s->variables.changed) {
 		s->variables.changed = false;
-		put_variables(&s->variables, &v->value);
-		pass_on(s, SAVED_VARIABLES, NULL);
+		put_variables(s);
 	}
 	v->failed |= !buf_ok(&v->removed);
 	for (struct rd r = rd_of(buf_slice(&v->removed)); rd_left(&r);)
@@ -225,7 +270,7 @@ void saved_put_all(struct mysql_session *s)
 	put_used_statements(s);
 }
 
-bool saved_restore(struct mysql_session *s, uint64_t key, struct slice value)
+bool saved_restore(struct mysql_session *s, struct restoring *to, uint64_t key, struct slice value)
 {
 	struct rd r = rd_of(value);
 
@@ -235,9 +280,19 @@ bool saved_restore(struct mysql_session *s, uint64_t key, struct slice value)
 	case SAVED_STATUS:
 		return restore_status(s, &r);
 	case SAVED_VARIABLES:
-		return restore_variables(&s->variables, &r);
+		return restore_variables(to, &r);
 	default:
-		return key > SAVED_PREPARED &&
-		       restore_prepared(s, (uint32_t)(key - SAVED_PREPARED), &r);
+		if (key < SAVED_VARIABLE)
+			return key > SAVED_PREPARED &&
+			       restore_prepared(s, (uint32_t)(key - SAVED_PREPARED), &r);
+		/* It must be removed at the proxy if the session has fewer later. */
+		if (s->saved->hashes.len <= to->variables.n * sizeof(uint64_t))
+			wire_u64(&s->saved->hashes, 0);
+		return key - SAVED_VARIABLE == to->variables.n && restore_variable(to, &r);
 	}
+}
+
+bool saved_restored(struct mysql_session *s, struct restoring *to)
+{
+	return !to->variables.items || variables_replace(&s->variables, &to->variables);
 }

@@ -9,18 +9,20 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_SAVED_H
 #define DROVER_AGENT_MYSQL_SESSION_SAVED_H
 
-#include "common/buf.h"
+#include "agent/planner/context/variables.h"
 
 struct mysql_prepared;
 struct mysql_session;
 
 enum saved_key {
-	SAVED_TICKET, /* belongs to the wire layer */
-	SAVED_RECORD, /* failover.h */
-	SAVED_STATUS, /* database, counts, options of transactions, warnings */
-	SAVED_VARIABLES,
+	SAVED_TICKET,	     /* belongs to the wire layer */
+	SAVED_RECORD,	     /* failover.h */
+	SAVED_STATUS,	     /* database, counts, options of transactions, warnings */
+	SAVED_VARIABLES,     /* from feature level 5 on, only what they have in common */
 	SAVED_PREPARED = 16, /* plus the statement's id */
 };
+/* Plus a variable's position, so that setting one does not resend the others. */
+#define SAVED_VARIABLE (1ull << 33)
 
 /* An empty value removes the item. */
 typedef void saved_take(struct mysql_session *s, uint64_t key, struct slice value);
@@ -29,6 +31,8 @@ struct saved {
 	saved_take *take;
 	struct buf record, status; /* as the proxy has them */
 	struct buf value;	   /* scratch */
+	bool splits_variables;	   /* every node understands SAVED_VARIABLE; set by the owner */
+	struct buf hashes;	   /* a u64 for each variable that the proxy has */
 	uint32_t unfinished_n;	   /* prepared statements with unfetched rows or unused long data */
 	struct buf removed;	   /* the ids of prepared statements that the proxy still has */
 	bool failed;		   /* for lack of memory, a change has not been passed on */
@@ -44,7 +48,15 @@ void saved_put_all(struct mysql_session *s);
 void saved_touch_all(struct mysql_session *s);
 /* Call it before a prepared statement is freed. */
 void saved_forget(struct saved *v, const struct mysql_prepared *p);
-/* The item must have come from a node. false: it cannot be restored here. */
-bool saved_restore(struct mysql_session *s, uint64_t key, struct slice value);
+
+/* Items that are being restored; all zero at first. */
+struct restoring {
+	struct variables variables; /* they point into the items */
+	struct variable each[VARIABLES_MAX];
+};
+/* Call the first for each item, by rising key, and then the second. The items must have come from a
+ * node. false: they cannot be restored here. */
+bool saved_restore(struct mysql_session *s, struct restoring *to, uint64_t key, struct slice value);
+bool saved_restored(struct mysql_session *s, struct restoring *to);
 
 #endif

@@ -213,6 +213,7 @@ static void put_done(struct mysql_conn *c)
 		put_ticket(c);
 	if (tickets && logged_in) {
 		advance_record(c);
+		p->saved.splits_variables = local_feature_on(c->server->o.service, FEATURE_REPLAY);
 		(p->failover.replayable.replaying ? saved_put_record : saved_put_all)(s);
 	}
 	put_positions(c);
@@ -419,13 +420,16 @@ static bool restore_items(struct mysql_conn *c, struct slice items)
 	struct proxied *p = c->proxied;
 	struct rd r = rd_of(items);
 	uint64_t key, previous = SAVED_TICKET;
+	struct restoring restoring = {0};
 	struct slice value;
 
 	relay_item_next(&r, &key, &value);
 	for (; relay_item_next(&r, &key, &value); previous = key)
 		if (key <= previous || !ticket_open_item(&p->keys, key, &value) ||
-		    !saved_restore(&c->session, key, value))
+		    !saved_restore(&c->session, &restoring, key, value))
 			return false;
+	if (!saved_restored(&c->session, &restoring))
+		return false;
 	c->session.client->variables_changed(&c->session);
 	return rd_end(&r);
 }

@@ -103,7 +103,7 @@ def locks():
     s = connect("BEGIN", f"SELECT * FROM {t} WHERE id = 1 FOR UPDATE")
     yield
     check("an idle transaction takes its locks again",
-          eventually(lambda: boss(f"SELECT * FROM {t} WHERE id = 1 FOR UPDATE NOWAIT"), 3572), 3572)
+          eventually(lambda: boss(f"SELECT * FROM {t} WHERE id = 1 FOR UPDATE NOWAIT"), 1205), 1205)
     s.must("ROLLBACK")
 
 
@@ -266,6 +266,25 @@ def commit_in_flight():
     check("a committed transaction is not replayed", [commit.result(), rows(t)], [0, [(1, 1), (2, 1), (3, 1)]])
     cluster.run("start", "n1")
     cluster.run("fault", "clear")
+
+
+def new_databases():
+    """CREATE DATABASE stores its collation with a second write, whose request or response is lost."""
+    for cut in "n1>n3", "n3>n1":
+        lead(1, 1, 1)
+        sessions = [connect(user="boss") for _ in range(2)]
+        made = [next(names) for _ in sessions]  # one in each group
+        cluster.run("transfer", 3, "--group", 2)
+        cluster.run("fault", "add", cut, "cut", "--yes")
+        results = [s.later(f"CREATE DATABASE {name} COLLATE latin1_bin") for s, name in zip(sessions, made)]
+        eventually(lambda: {(name,) for name in made} <= set(direct(2).must("SHOW DATABASES")), True)
+        time.sleep(0.2)
+        cluster.run("kill", "n1", "--yes")
+        for result, name in zip(results, made):
+            check(f"CREATE DATABASE is completed after a cut of {cut}",
+                  [result.result(), "latin1_bin" in boss.must(f"SHOW CREATE DATABASE {name}")[0][1]], [1, True])
+        cluster.run("start", "n1")
+        cluster.run("fault", "clear")
 
 
 def without_replay():
