@@ -1,11 +1,11 @@
 /* What applications notice of failing nodes through the proxy, and what the proxy costs, beside
- * HAProxy and a node's own port. tests/bench/proxy.py takes the measurements. */
+ * HAProxy and a node's own port. tests/bench/proxy.py and replay.py take the measurements. */
 #include "tests/bench/bench.h"
 
 #define ROWS_MAX 4
-#define ROUTES 3
+#define ROUTES 4
 
-enum goal { NONE, AT_LEAST, NEVER_ABOVE };
+enum goal { NONE, AT_LEAST, AT_MOST, NEVER_ABOVE };
 
 struct row {
 	const char *suffix; /* of its name, after that of the measurement */
@@ -23,6 +23,7 @@ static const struct row routes[ROUTES] = {
 	{.suffix = ""},
 	{.suffix = "_haproxy", .what = "    through HAProxy"},
 	{.suffix = "_direct", .what = "    with one node's address"},
+	{.suffix = "_no_replay", .what = "    with --no-replay"},
 };
 
 /* clang-format off */
@@ -61,6 +62,25 @@ static const struct measurement measurements[] = {
 	{"proxy_no_quorum",
 	 "the front page, whatever it shows, 10 s after both followers were killed",
 	 {{"", "a WordPress page without a quorum", "ms", NEVER_ABOVE, 1000}}},
+	{"replay_django",
+	 "8 threads, each request in a transaction on rows of its own, no retry; 30 kills each",
+	 {{"_committed", "Django's errors at READ COMMITTED", "", NEVER_ABOVE, 0},
+	  {"_repeatable", "Django's errors at REPEATABLE READ", "", NEVER_ABOVE, 0},
+	  {"_replays", "  transactions replayed", "", NONE, 0}}},
+	{"replay_tpcc",
+	 "the TPC-C-like mix, 8 connections, 2 warehouses; 30 kills of the leader",
+	 {{"", "open transactions that survive their node", "%", NONE, 0},
+	  {"_open", "  open transactions", "", NONE, 0},
+	  {"_violations", "  checks of its consistency that fail", "", NEVER_ABOVE, 0}}},
+	{"replay_careless",
+	 "8 connections that ignore the errors of SELECT and SET; 30 kills of the leader",
+	 {{"", "half transactions of a careless application", "", NEVER_ABOVE, 0},
+	  {"_ids", "  ids given twice", "", NEVER_ABOVE, 0},
+	  {"_ignored", "  errors that it ignored", "", NONE, 0}}},
+	{"replay_cost",
+	 "sysbench read_write, 16 connections; the proxy and all nodes; 15 alternating pairs",
+	 {{"", "processor time that replay adds", "%", AT_MOST, 3},
+	  {"_time", "  for each transaction", "us", NONE, 0}}},
 };
 
 /* Makes a figure for each row and route. Returns their number. */
@@ -80,7 +100,7 @@ static size_t make_figures(const struct measurement *m, struct figure *ret_figur
 				.method = m->method,
 				.no_goal = i || r->kind == NONE,
 				.goal = i ? 0 : r->goal,
-				.at_most = r->kind == NEVER_ABOVE,
+				.at_most = r->kind >= AT_MOST,
 				.worst_at_most = !i && r->kind == NEVER_ABOVE ? r->goal : 0,
 			};
 		}

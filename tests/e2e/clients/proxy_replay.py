@@ -5,14 +5,12 @@ client was told before the fault must be what another connection finds after the
 """
 import contextlib
 import itertools
-import re
 import signal
 import struct
 import sys
 import time
-import urllib.request
 
-from cluster import check, eventually, tolerate
+from cluster import check, eventually, replays, tolerate
 from proxied import Proxy, cluster, create_accounts, direct, directory, lead, settled
 
 CASE = sys.argv[5]
@@ -36,13 +34,6 @@ def connect(*statements, **options):
 
 def rows(t):
     return boss.must(f"SELECT * FROM {t} ORDER BY 1")
-
-
-def replays():
-    """The number of failures for each cause, and for "" that of successes."""
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{METRICS}/metrics") as page:
-        found = re.findall(r'^drover_proxy_replay\w+(?:{cause="(\w+)"})? (\d+)', page.read().decode(), re.M)
-    return {cause: int(count) for cause, count in found}
 
 
 # --- transactions that go on ---
@@ -215,7 +206,7 @@ def run(fault, *parts):
 def killed_node():
     run(("kill", "n1", "--yes"), levels, generated_values, session_state, locks, readers, chained, different,
         prevented)
-    check("the metrics count replays, and failures by cause", replays(),
+    check("the metrics count replays, and failures by cause", replays(METRICS),
           {"": 10, "different": 4, "unrepeatable": 4, "too_large": 1, "turned_off": 1, "interrupted": 0})
 
 

@@ -41,6 +41,14 @@ def variables():
     check("a prepared statement keeps its sql_mode", s("EXECUTE quoted"), [("text",)])
 
 
+def changed_variables():
+    s = connect("SET time_zone = '+02:00', sql_mode = ''", "SET @a = 1, @b = 2, @c = 3", "SET @b = 'two'",
+                "SET time_zone = DEFAULT, sql_mode = DEFAULT")
+    yield
+    check("so do later changes to some", s("SELECT @a, @b, @c, @@time_zone = @@global.time_zone"),
+          [(1, "two", 3, 1)])
+
+
 def last_statement():
     counts = connect("SELECT SQL_CALC_FOUND_ROWS id FROM t WHERE id < 7 LIMIT 1",
                      "UPDATE t SET v = 1 WHERE id < 2")
@@ -77,18 +85,21 @@ def reset():
 
 
 def transactions():
-    following = ["INSERT INTO t VALUES (99, 0)", "SELECT * FROM t", "COMMIT", "BEGIN", "SET autocommit = 1",
-                 "CREATE TABLE never (a INT)", "ROLLBACK TO a"]
-    *writers, quitter = (connect("SET autocommit = 0", f"INSERT INTO t VALUES ({next(keys)}, 0)",
-                                 "SAVEPOINT a")
+    """Those that are not replayed; proxy_replay.py has the others."""
+    off = "SET drover_transaction_replay = OFF"
+    following = ["INSERT INTO t VALUES (99, 0)", "COMMIT", "BEGIN", "SET autocommit = 1",
+                 "CREATE TABLE never (a INT)"]
+    *writers, quitter = (connect(off, "SET autocommit = 0", f"INSERT INTO t VALUES ({next(keys)}, 0)")
                          for _ in range(len(following) + 1))
-    reader, empty = connect("BEGIN", "SELECT * FROM t"), connect("BEGIN")
-    dump = connect("START TRANSACTION WITH CONSISTENT SNAPSHOT")
+    reader, ending = (connect(off, "BEGIN", "SELECT * FROM t") for _ in range(2))
+    empty, dump = connect(off, "BEGIN"), connect("START TRANSACTION WITH CONSISTENT SNAPSHOT")
     yield
     for s, sql in zip(writers, following):
         check(f"a lost transaction fails {sql}", [s("SELECT 1"), s(sql), s("COMMIT")], [[(1,)], 1213, 0])
     check("ROLLBACK ends it without an error", [quitter("ROLLBACK"), quitter("COMMIT")], [0, 0])
-    check("a snapshot is lost too", reader("SELECT * FROM t"), 1213)
+    check("a reader's ends at its first error", [reader("SELECT * FROM t"), reader("SELECT COUNT(*) FROM t")],
+          [1213, [(10,)]])
+    check("and its COMMIT succeeds", ending("COMMIT"), 0)
     check("a dump cannot go on", [dump("SELECT * FROM t"), dump("SELECT * FROM t"), dump("ROLLBACK")],
           [1213, 1213, 0])
     check("an empty transaction goes on", [empty("INSERT INTO t VALUES (98, 0)"), empty("ROLLBACK")], [1, 0])
@@ -188,8 +199,8 @@ def kills():
 
 
 def crash():
-    parts = [part() for part in (variables, last_statement, prepared, reset, pinned, transactions, load_data,
-                                 kills, logins)]
+    parts = [part() for part in (variables, changed_variables, last_statement, prepared, reset, pinned,
+                                 transactions, load_data, kills, logins)]
     for part in parts:
         next(part)
     cluster.run("kill", "n1", "--yes")

@@ -19,9 +19,9 @@ def expect(got, wanted, what):
 class Failed(Exception):
     """The product returned an error."""
 
-    def __init__(self, code, message):
+    def __init__(self, code, message, after_rows=False):
         super().__init__(f"{code}: {message:.700}")
-        self.code, self.message = code, message
+        self.code, self.message, self.after_rows = code, message, after_rows
 
 
 class Kind:

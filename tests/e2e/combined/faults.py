@@ -70,6 +70,7 @@ def isolate_follower_and_replica(world, rng):
 
 
 def damage(world, rng, *nodes):
+    world.has_damage = True
     for node in nodes:
         kind = rng.choice(("flip-byte", "zero-page", "misplace-page"))
         world.log(f"{kind} on n{node}; n{world.leader} leads")

@@ -81,6 +81,7 @@ class Text(Session):
 
     def request(self, statements, streamed=False):
         (sql, parameters), = statements
+        changed = None
         try:
             self.connection = self.connection or self.connect()
             cursor = self.connection.cursor(pymysql.cursors.SSCursor if streamed else None)
@@ -97,7 +98,7 @@ class Text(Session):
                 if self.node == PROXY and self.connection and self.connection.has_part:
                     self.may_be_closed = True
                 raise self.lost(error) from None
-            raise Failed(error.args[0], error.args[-1]) from None
+            raise Failed(error.args[0], error.args[-1], changed is not None) from None
 
     def close(self):
         if self.connection and self.connection.open:
@@ -157,7 +158,7 @@ class Http(Session):
         lines = self.post(json.dumps(body), headers)
         last = lines[-1]
         if last["status"] != "success":
-            raise Failed(last["error"]["code"], last["error"]["message"])
+            raise Failed(last["error"]["code"], last["error"]["message"], self.was_cut)
         if streamed:
             if last["row_count"] != len(lines) - 2:
                 raise Wrong(f"a stream of {len(lines) - 2} rows ends with {last}")
@@ -166,7 +167,7 @@ class Http(Session):
         return Result(list(map(from_json, result.get("rows", []))), result["row_count"], "queued" in last)
 
     def post(self, body, headers):
-        self.opened = time.monotonic()
+        self.opened, self.was_cut = time.monotonic(), False
         connection = http.client.HTTPConnection("127.0.0.1", self.world.port(self.node, "http"),
                                                 timeout=PATIENCE_S)
         try:
@@ -174,6 +175,7 @@ class Http(Session):
             try:
                 data = connection.getresponse().read()
             except http.client.IncompleteRead as error:  # which is how a stream fails
+                self.was_cut = True
                 data = error.partial.rstrip(b"\n").rpartition(b"\n")[2]
                 if not (data.startswith(b'{"status":"error"') and data.endswith(b"}")):
                     raise

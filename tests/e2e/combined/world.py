@@ -70,7 +70,7 @@ class World(Site):
         self.failure, self.lock = None, threading.Lock()
         self.recent = collections.defaultdict(lambda: collections.deque(maxlen=12))  # by thread
         self.journal = open(self.directory / "journal", "w", buffering=1, errors="backslashreplace")
-        self.leader, self.cut_off = 1, set()
+        self.leader, self.cut_off, self.has_damage = 1, set(), False
         self.down_until = dict.fromkeys((*VOTERS, REPLICA), 0)
         self.pids = {node: self.pid_of(node) for node in self.down_until}  # of those that should run
 

@@ -16,14 +16,25 @@ DAMAGED = errors.Kind("stream ended by damage", (1030, "has damaged data"),
                       ("exit 1", "incomplete after .* has damaged data"))
 
 
+def stream(job, sql):
+    try:
+        return job.session.run(sql, streamed=True).rows
+    except errors.Failed as error:
+        has_begun = error.after_rows or error.code == "exit 1"
+        if DAMAGED.matches(error) and not (has_begun and job.world.has_damage):
+            raise errors.Wrong(f"a query that had sent no rows, or met no damage, got {error}") from None
+        raise
+
+
 @operation((*errors.READ, STOPPING, DAMAGED), protocol=THREE, table=TABLES)
 def whole_table(job, table):
     padding = f"REPEAT('x', {PADDING})" if job.session.is_mysql else f"printf('%.*c', {PADDING}, 'x')"
     began = time.monotonic()
-    lines = job.session.run(
+    lines = stream(
+        job,
         f"SELECT a.id AS owner, a.{SUM[table]}, CASE n WHEN 0 THEN {padding} END AS padding, t.{COLUMNS} "
         "FROM accounts a CROSS JOIN (SELECT 0 AS n UNION ALL SELECT 1) k "
-        f"LEFT JOIN {table} t ON n = 1 AND t.account = a.id", streamed=True).rows
+        f"LEFT JOIN {table} t ON n = 1 AND t.account = a.id")
     ended, reader = time.monotonic(), f"a stream from n{job.session.node}"
     rows = [to_row(line[3:]) for line in lines if line[3] is not None]
     expect(sum(line[2] == "x" * PADDING for line in lines), len(ACCOUNTS), f"{reader}: padded rows")
