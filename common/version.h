@@ -40,6 +40,8 @@
 #define VERSION_HISTORY 1
 /* The repository of a continuous backup (agent/repository/repository.h). */
 #define VERSION_REPOSITORY 1
+/* The sessions that a proxy passes to its successor (console/proxy/transfer.h). */
+#define VERSION_TRANSFER 1
 
 #define VERSION_FEATURES 5
 #define VERSION_FEATURES_FIRST 1 /* of agents that do not send their level */

@@ -130,8 +130,9 @@ static const struct command reload = {
 	.arguments_min = 1,
 	.arguments_max = 1,
 	.help = "replace a proxy on this host without refusing a connection",
-	.details = "The proxy starts its program again with the same arguments, and drains its "
-		   "clients once the new process is ready. If that fails, it goes on serving.",
+	.details = "The proxy starts its program again with the same arguments, and passes its "
+		   "connections on once the new process is ready; those with TLS are drained. If "
+		   "that fails, it goes on serving.",
 	.run = run_reload,
 };
 

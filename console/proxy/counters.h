@@ -14,6 +14,7 @@ struct proxy_counters {
 	_Atomic uint64_t waiting; /* of these, the ones that have no node now */
 
 	_Atomic uint64_t accepted, refused; /* connections */
+	_Atomic uint64_t inherited;	    /* connections, from a replaced process */
 	_Atomic uint64_t commands;
 	_Atomic uint64_t moves;	    /* of an idle session to a better node */
 	_Atomic uint64_t failovers; /* of a session whose node has failed */

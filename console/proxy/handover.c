@@ -22,17 +22,23 @@
 
 struct result {
 	int32_t pid;
-	char text[ERR_TEXT_MAX];
+	union {
+		char text[ERR_TEXT_MAX];
+		uint8_t takes_connections;
+	};
 };
 
 static int report_fd = -1;
 
 /* A receiver that has gone needs no result. */
-static void send_result(int fd, pid_t pid, const char *text)
+static void send_result(int fd, struct successor s, const char *text)
 {
-	struct result r = {.pid = pid};
+	struct result r = {.pid = s.pid};
 
-	memcpy(r.text, text, strnlen(text, sizeof r.text - 1));
+	if (s.pid)
+		r.takes_connections = s.takes_connections;
+	else
+		memcpy(r.text, text, strnlen(text, sizeof r.text - 1));
 	send(fd, &r, sizeof r, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
@@ -44,7 +50,7 @@ static bool is_readable(int fd, uint64_t until_ms)
 	       poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)(until_ms - now_ms)) > 0;
 }
 
-static int receive_result(int fd, pid_t *ret_pid, struct err *e)
+static int receive_result(int fd, struct successor *ret_successor, struct err *e)
 {
 	struct result r = {0};
 
@@ -56,7 +62,7 @@ static int receive_result(int fd, pid_t *ret_pid, struct err *e)
 			       "the new process exited before it was ready; see the proxy's log");
 	if (r.pid <= 0)
 		return err_quote(e, ERR_IO, slice_str(r.text));
-	*ret_pid = r.pid;
+	*ret_successor = (struct successor){r.pid, r.takes_connections == 1};
 	return 0;
 }
 
@@ -71,9 +77,10 @@ bool handover_init(void)
 	return report_fd >= 0;
 }
 
-void handover_report(const struct err *failure)
+void handover_report(const struct transfer *t, const struct err *failure)
 {
-	send_result(report_fd, failure ? 0 : getpid(), failure ? failure->text : "");
+	send_result(report_fd, (struct successor){failure ? 0 : getpid(), t->inherited},
+		    failure ? failure->text : "");
 	close(report_fd);
 	report_fd = -1;
 }
@@ -82,6 +89,7 @@ void handover_report(const struct err *failure)
 
 struct launch {
 	const char *program;
+	const struct transfer *transfer;
 	struct buf arguments;
 	const char **argv, **envp;
 	char report[64];
@@ -97,7 +105,7 @@ static int prepare(struct launch *c, const struct listeners *l, int fd, struct e
 		return err_set(e, ERR_IO, "cannot read /proc/self/cmdline");
 	while (environ[n])
 		n++;
-	c->envp = calloc(n + LISTENERS_N + 2, sizeof *c->envp);
+	c->envp = calloc(n + LISTENERS_N + 3, sizeof *c->envp);
 	c->argv = calloc(c->arguments.len + 1, sizeof *c->argv);
 	if (!c->envp || !c->argv)
 		return err_set(e, ERR_NOMEM, "no memory to start a process");
@@ -108,6 +116,7 @@ static int prepare(struct launch *c, const struct listeners *l, int fd, struct e
 		c->envp[n] = l->variables[n];
 	snprintf(c->report, sizeof c->report, REPORT_VARIABLE "=%d", fd);
 	c->envp[n++] = c->report;
+	c->envp[n++] = c->transfer->variable;
 	for (char **at = environ; *at; at++) {
 		if (strncmp(*at, LISTENERS_PREFIX, strlen(LISTENERS_PREFIX)) != 0)
 			c->envp[n++] = *at;
@@ -128,22 +137,27 @@ static int spawn(const struct launch *c, const struct listeners *l, int fd, stru
 	}
 	if (fork() != 0)
 		_exit(0);
-	send_result(fd, getpid(), "");
+	send_result(fd, (struct successor){.pid = getpid()}, "");
 	fcntl(fd, F_SETFD, 0);
+	fcntl(c->transfer->receive_fd, F_SETFD, 0);
+	fcntl(c->transfer->send_fd, F_SETFD, 0);
+	fcntl(c->transfer->positions.fd, F_SETFD, 0);
 	for (int i = 0; i < LISTENERS_N; i++) {
 		if (l->fds[i] >= 0)
 			fcntl(l->fds[i], F_SETFD, 0);
 	}
 	execve(c->program, (char *const *)(uintptr_t)c->argv, (char *const *)(uintptr_t)c->envp);
-	send_result(fd, 0, "the new program cannot be executed on this machine");
+	send_result(fd, (struct successor){0},
+		    "the new program cannot be executed on this machine");
 	_exit(127);
 }
 
-int handover_start(const struct listeners *l, pid_t *ret_successor, struct err *e)
+int handover_start(const struct listeners *l, const struct transfer *t,
+		   struct successor *ret_successor, struct err *e)
 {
 	/* Unlike /proc/self/exe, this path follows a symbolic link that was changed since. */
-	struct launch c = {.program = (const char *)getauxval(AT_EXECFN)};
-	pid_t started = 0;
+	struct launch c = {.program = (const char *)getauxval(AT_EXECFN), .transfer = t};
+	struct successor started = {0};
 	int pair[2];
 
 	if (getpid() == 1)
@@ -160,8 +174,8 @@ int handover_start(const struct listeners *l, pid_t *ret_successor, struct err *
 		rc = receive_result(pair[0], &started, e);
 	if (rc == 0)
 		rc = receive_result(pair[0], ret_successor, e);
-	if (rc == ERR_TIMEOUT && started)
-		kill(started, SIGKILL);
+	if (rc == ERR_TIMEOUT && started.pid)
+		kill(started.pid, SIGKILL);
 	close(pair[0]);
 	buf_done(&c.arguments);
 	free(c.argv);
@@ -187,7 +201,8 @@ void handover_respond(pid_t sender, pid_t successor, const struct err *failure)
 	if (fd < 0)
 		return;
 	if (connect(fd, (struct sockaddr *)&a, sizeof a) == 0)
-		send_result(fd, successor, successor ? "" : failure->text);
+		send_result(fd, (struct successor){.pid = successor},
+			    successor ? "" : failure->text);
 	close(fd);
 }
 
@@ -196,12 +211,14 @@ static int await_response(int listener, pid_t proxy, pid_t *ret_successor, struc
 {
 	for (uint64_t until_ms = clock_mono_ms() + REQUEST_MS; is_readable(listener, until_ms);) {
 		struct ucred peer = {0};
+		struct successor s = {.pid = *ret_successor};
 		int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
 		if (fd < 0)
 			break;
 		getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer});
-		int rc = peer.pid == proxy ? receive_result(fd, ret_successor, e) : 0;
+		int rc = peer.pid == proxy ? receive_result(fd, &s, e) : 0;
 		close(fd);
+		*ret_successor = s.pid;
 		if (peer.pid == proxy)
 			return rc;
 	}

@@ -29,6 +29,8 @@ static void put_counters(struct buf *b, const struct proxy_counters *c)
 		{"drover_proxy_waiting_clients", "gauge", "Clients that have no node.", c->waiting},
 		{"drover_proxy_accepted_total", "counter", "Accepted connections.", c->accepted},
 		{"drover_proxy_refused_total", "counter", "Refused connections.", c->refused},
+		{"drover_proxy_inherited_total", "counter",
+		 "Connections taken over after a reload.", c->inherited},
 		{"drover_proxy_commands_total", "counter", "Commands from clients.", c->commands},
 		{"drover_proxy_moves_total", "counter", "Idle sessions moved to a better node.",
 		 c->moves},

@@ -18,6 +18,7 @@
 struct process {
 	struct process_options o;
 	struct listeners listeners;
+	struct transfer transfer;
 	char addresses[CONF_ADDRESS_MAX + CONF_TEXT_MAX + 2];
 	struct proxy_counters counters;
 	struct watch_options watching;
@@ -89,6 +90,8 @@ static int start(struct process *p, struct err *e)
 	bool tcp = conf_address_is_on(s->listen);
 	int rc = listeners_open(&p->listeners, s, e);
 
+	if (rc == 0)
+		rc = transfer_open(&p->transfer, p->o.conf, e);
 	if (rc)
 		return rc;
 	snprintf(p->addresses, sizeof p->addresses, "%s%s%s", tcp ? s->listen : "",
@@ -97,7 +100,10 @@ static int start(struct process *p, struct err *e)
 					     .members_path = p->o.members_path,
 					     .listen = p->addresses,
 					     .counters = &p->counters};
-	p->serving = (struct serve_options){.conf = p->o.conf, .counters = &p->counters};
+	p->serving = (struct serve_options){.conf = p->o.conf,
+					    .counters = &p->counters,
+					    .transfer = &p->transfer,
+					    .drain_ms = s->drain_ms};
 	for (int i = LISTENER_TCP; i <= LISTENER_UNIX; i++) {
 		if (fds[i] >= 0)
 			p->serving.listeners[p->serving.listeners_n++] = fds[i];
@@ -120,17 +126,26 @@ static void drain(struct process *p)
 	log_info(PART, "draining %llu connections for up to %u ms, pid %d",
 		 (unsigned long long)p->counters.clients, p->o.settings->drain_ms, (int)getpid());
 	p->draining = true;
-	serve_drain(p->serve, p->o.settings->drain_ms);
+	serve_drain(p->serve);
+}
+
+/* Here too. */
+static void pass_on(struct process *p)
+{
+	log_info(PART, "passing %llu connections on, pid %d",
+		 (unsigned long long)p->counters.clients, (int)getpid());
+	p->draining = true;
+	serve_pass_on(p->serve);
 }
 
 static void replace(struct process *p, pid_t sender)
 {
 	struct err e = {0};
-	pid_t successor = 0;
+	struct successor successor = {0};
 	sigset_t pending;
 	char state[32];
 	int rc = p->draining ? err_set(&e, ERR_REFUSED, "it is draining already")
-			     : handover_start(&p->listeners, &successor, &e);
+			     : handover_start(&p->listeners, &p->transfer, &successor, &e);
 
 	if (rc) {
 		err_wrap(&e, "the proxy was not replaced");
@@ -141,21 +156,27 @@ static void replace(struct process *p, pid_t sender)
 	/* A request to stop that has arrived meanwhile was meant for the whole proxy. */
 	if (sigpending(&pending) == 0 &&
 	    (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT)))
-		kill(successor, SIGTERM);
-	snprintf(state, sizeof state, "MAINPID=%d", (int)successor);
+		kill(successor.pid, SIGTERM);
+	snprintf(state, sizeof state, "MAINPID=%d", (int)successor.pid);
 	systemd_notify(state);
-	if (write_pid(p->o.pid_path, successor, &e))
+	if (write_pid(p->o.pid_path, successor.pid, &e))
 		log_error(PART, "%s", e.text);
-	log_info(PART, "replaced by pid %d", (int)successor);
-	handover_respond(sender, successor, NULL);
-	drain(p);
+	log_info(PART, "replaced by pid %d", (int)successor.pid);
+	handover_respond(sender, successor.pid, NULL);
+	if (successor.takes_connections)
+		pass_on(p);
+	else
+		drain(p);
 }
 
 static void stop(struct process *p)
 {
-	listeners_remove_file(&p->listeners);
-	if (p->o.pid_path)
-		unlink(p->o.pid_path);
+	/* The files of a replaced process are its successor's. */
+	if (!p->draining) {
+		listeners_remove_file(&p->listeners);
+		if (p->o.pid_path)
+			unlink(p->o.pid_path);
+	}
 	drain(p);
 }
 
@@ -176,7 +197,7 @@ int process_run(const struct process_options *o, struct err *e)
 	else
 		listeners_adopt(&p.listeners);
 	if (p.is_successor)
-		handover_report(rc ? e : NULL);
+		handover_report(&p.transfer, rc ? e : NULL);
 	else if (rc == 0)
 		systemd_notify("READY=1");
 	if (rc)
@@ -187,7 +208,7 @@ int process_run(const struct process_options *o, struct err *e)
 		int number = sigwaitinfo(&signals, &info);
 		if (number == HANDOVER_SIGNAL)
 			replace(&p, info.si_pid);
-		else if (number > 0 && stops++ == 0 && !p.draining)
+		else if (number > 0 && stops++ == 0)
 			stop(&p);
 	}
 	log_warn(PART, "stopped by a second signal with %llu connections open",

@@ -16,17 +16,23 @@
 #define CHECK_MS 100
 #define CHECK_SOON_MS 20 /* while a client is waiting for a node */
 #define DRAIN_IDLE_MS 5000
+#define NEVER UINT64_MAX
 
 struct serve {
 	struct proxy proxy;
+	struct transfer *transfer;
 	int listeners[SERVE_LISTENERS_MAX];
 	unsigned listeners_n;
 	bool has_clients; /* some may be waiting to be accepted */
 	struct proxy_session *first, *due;
-	uint32_t first_id; /* random, so that the ids of two proxies hardly ever meet */
-	uint64_t ids_n;
+	uint32_t next_id;    /* begins at random, so that the ids of two proxies hardly ever meet */
+	uint32_t free_ids_n; /* from next_id on, so many are known to be unused */
 	uint64_t check_ms;
-	_Atomic uint64_t hurry_ms, end_ms; /* of a drain; UINT64_MAX: there is none */
+	uint32_t drain_ms;
+	/* When the drain ends for clients with TLS, and for all. The first is never later. */
+	_Atomic uint64_t tls_end_ms, end_ms;
+	atomic_bool has_successor;
+	bool passes; /* sessions go to the successor; false after a failure, until the next check */
 };
 
 static bool watch_input(const struct serve *s, int fd, void *tag)
@@ -51,9 +57,13 @@ int serve_new(struct serve **ret_serve, const struct serve_options *o, struct er
 	s->proxy.counters = o->counters;
 	s->proxy.usual_group = 1;
 	buf_init(&s->proxy.scratch, RELAY_BYTES_MAX);
-	s->first_id = randombytes_random();
-	s->hurry_ms = s->end_ms = UINT64_MAX;
-	bool ok = nodes->epoll >= 0 && watch_input(s, nodes->wake, NULL);
+	s->transfer = o->transfer;
+	s->proxy.positions.shared = &o->transfer->positions;
+	s->next_id = randombytes_random();
+	s->drain_ms = o->drain_ms;
+	s->tls_end_ms = s->end_ms = NEVER;
+	bool ok = nodes->epoll >= 0 && watch_input(s, nodes->wake, NULL) &&
+		  watch_input(s, s->transfer->receive_fd, s->listeners);
 	for (; s->listeners_n < o->listeners_n && ok; s->listeners_n++) {
 		s->listeners[s->listeners_n] = o->listeners[s->listeners_n];
 		ok = watch_input(s, s->listeners[s->listeners_n], s->listeners);
@@ -88,41 +98,79 @@ static void remove_session(struct serve *s, struct proxy_session *session)
 	s->proxy.counters->clients--;
 }
 
+static uint64_t end_of(const struct serve *s, const struct proxy_session *at)
+{
+	return at->client.endpoint.tls ? s->tls_end_ms : s->end_ms;
+}
+
+static bool must_hurry(const struct serve *s, const struct proxy_session *at)
+{
+	return s->proxy.nodes.now_ms + s->drain_ms / 2 >= end_of(s, at);
+}
+
+static bool is_leaving(const struct serve *s, const struct proxy_session *at)
+{
+	return s->passes && transfer_is_possible(at);
+}
+
+/* Returns whether the session has ended in this process. */
+static bool run_session(struct serve *s, struct proxy_session *at)
+{
+	uint64_t now_ms = s->proxy.nodes.now_ms;
+	unsigned steps = 0;
+
+	s->proxy.hurries = must_hurry(s, at);
+	while (steps < STEPS_MAX && !is_leaving(s, at) && proxy_session_step(at))
+		steps++;
+	if (is_leaving(s, at)) {
+		if (transfer_send(s->transfer, at))
+			return true;
+		s->passes = false;
+		steps = STEPS_MAX;
+	}
+	if (now_ms >= end_of(s, at))
+		return true;
+	if (steps < STEPS_MAX)
+		return at->client.closing && proxy_client_linger(&at->client, now_ms);
+	make_due(s, at);
+	return false;
+}
+
 static void run_due(struct serve *s)
 {
 	struct proxy_session *next = s->due;
 
 	s->due = NULL;
 	for (struct proxy_session *at = next; at; at = next) {
-		unsigned steps = 0;
 		next = at->next_due;
 		at->due = false;
-		while (steps < STEPS_MAX && proxy_session_step(at))
-			steps++;
-		if (steps == STEPS_MAX)
-			make_due(s, at);
-		else if (at->client.closing &&
-			 proxy_client_linger(&at->client, s->proxy.nodes.now_ms))
+		if (run_session(s, at))
 			remove_session(s, at);
 	}
 }
 
-static bool is_in_use(const struct serve *s, uint32_t id)
-{
-	for (const struct proxy_session *at = s->first; at; at = at->next)
-		if (at->id == id)
-			return true;
-	return false;
-}
-
 static uint32_t next_id(struct serve *s)
 {
-	uint32_t id;
+	while (s->free_ids_n == 0) {
+		s->next_id++;
+		s->free_ids_n = RELAY_ID_FIRST;
+		for (const struct proxy_session *at = s->first; at; at = at->next) {
+			uint32_t distance = (at->id - s->next_id) % RELAY_ID_FIRST;
+			if (distance < s->free_ids_n)
+				s->free_ids_n = distance;
+		}
+	}
+	s->free_ids_n--;
+	return RELAY_ID_FIRST + s->next_id++ % RELAY_ID_FIRST;
+}
 
-	do
-		id = RELAY_ID_FIRST + (uint32_t)((s->first_id + s->ids_n++) % RELAY_ID_FIRST);
-	while (s->ids_n > RELAY_ID_FIRST && is_in_use(s, id));
-	return id;
+static void link_session(struct serve *s, struct proxy_session *session)
+{
+	session->next = s->first;
+	if (s->first)
+		s->first->previous = session;
+	s->first = session;
+	s->proxy.counters->clients++;
 }
 
 static void add_session(struct serve *s, int fd, const struct sockaddr *from, socklen_t from_n)
@@ -139,11 +187,8 @@ static void add_session(struct serve *s, int fd, const struct sockaddr *from, so
 		snprintf(session->host, sizeof session->host, "localhost");
 	session->id = next_id(s);
 	proxy_session_init(session, &s->proxy, fd);
-	session->next = s->first;
-	if (s->first)
-		s->first->previous = session;
-	s->first = session;
-	if (++counters->clients > s->proxy.nodes.view.mysql_connections ||
+	link_session(s, session);
+	if (counters->clients > s->proxy.nodes.view.mysql_connections ||
 	    !endpoint_watch(&session->client.endpoint, s->proxy.nodes.epoll)) {
 		counters->refused++;
 		proxy_client_error(&session->client, 1040, "08004", "Too many connections");
@@ -154,13 +199,35 @@ static void add_session(struct serve *s, int fd, const struct sockaddr *from, so
 	make_due(s, session);
 }
 
+/* These clients are connected already, so no limit applies. false: there was none. */
+static bool inherit_session(struct serve *s)
+{
+	struct proxy_session *session = transfer_receive(s->transfer, &s->proxy);
+
+	if (!session)
+		return false;
+	link_session(s, session);
+	s->free_ids_n = 0;
+	if (session->client.closing ||
+	    !endpoint_watch(&session->client.endpoint, s->proxy.nodes.epoll)) {
+		log_warn("proxy", "closed connection %u, which could not be taken over",
+			 session->id);
+		s->proxy.counters->lost++;
+		remove_session(s, session);
+		return true;
+	}
+	s->proxy.counters->inherited++;
+	make_due(s, session);
+	return true;
+}
+
 /* After a failure, such as a lack of descriptors, the next check tries again. */
 static void accept_clients(struct serve *s)
 {
 	static struct log_limit limit;
 	uint64_t left_out;
 
-	s->has_clients = false;
+	s->has_clients = inherit_session(s);
 	for (unsigned i = 0; i < s->listeners_n; i++) {
 		struct sockaddr_storage from = {0};
 		socklen_t n = sizeof from;
@@ -185,13 +252,37 @@ static void stop_listening(struct serve *s)
 		epoll_ctl(s->proxy.nodes.epoll, EPOLL_CTL_DEL, fd, NULL);
 		close(fd);
 	}
+	if (!s->has_successor) {
+		transfer_close(s->transfer);
+		while (inherit_session(s))
+			continue;
+	}
+	epoll_ctl(s->proxy.nodes.epoll, EPOLL_CTL_DEL, s->transfer->receive_fd, NULL);
+	transfer_leave(s->transfer);
 	s->proxy.counters->draining = true;
+}
+
+static void limit(struct serve *s, _Atomic uint64_t *end_ms)
+{
+	atomic_compare_exchange_strong(end_ms, &(uint64_t){NEVER}, clock_mono_ms() + s->drain_ms);
+}
+
+static void check_drain(struct serve *s)
+{
+	if (!s->proxy.counters->draining)
+		stop_listening(s);
+	s->passes = !transfer_is_closed(s->transfer);
+	if (s->passes || !s->has_successor || s->end_ms != NEVER)
+		return;
+	log_warn("proxy", "no process takes connections any more; draining for up to %u ms, pid %d",
+		 s->drain_ms, (int)getpid());
+	limit(s, &s->end_ms);
 }
 
 static bool is_drained(const struct serve *s, const struct proxy_session *at)
 {
-	return s->proxy.counters->draining && proxy_session_is_at_rest(at) &&
-	       (s->proxy.hurries || s->proxy.nodes.now_ms - at->client.active_ms >= DRAIN_IDLE_MS);
+	return end_of(s, at) != NEVER && proxy_session_is_at_rest(at) && !is_leaving(s, at) &&
+	       (must_hurry(s, at) || s->proxy.nodes.now_ms - at->client.active_ms >= DRAIN_IDLE_MS);
 }
 
 static void check_all(struct serve *s)
@@ -200,15 +291,14 @@ static void check_all(struct serve *s)
 
 	s->check_ms = now_ms + CHECK_MS;
 	s->has_clients = true;
-	s->proxy.hurries = now_ms >= s->hurry_ms;
-	if (s->end_ms != UINT64_MAX)
-		stop_listening(s);
+	if (s->tls_end_ms != NEVER)
+		check_drain(s);
 	nodes_update(&s->proxy.nodes);
 	for (struct proxy_session *at = s->first; at; at = at->next) {
 		at->client.closing |= is_drained(s, at);
 		proxy_session_check(at);
 		waiting_n += !at->attached && !at->client.closing;
-		if (at->client.closing ||
+		if (at->client.closing || is_leaving(s, at) || now_ms >= end_of(s, at) ||
 		    (at->attached ? at->backend->legacy : !at->command.pending))
 			make_due(s, at);
 	}
@@ -259,13 +349,16 @@ void serve_run(struct serve *s)
 	}
 }
 
-void serve_drain(struct serve *s, uint32_t limit_ms)
+void serve_drain(struct serve *s)
 {
-	uint64_t now_ms = clock_mono_ms();
+	limit(s, &s->tls_end_ms);
+	limit(s, &s->end_ms);
+	eventfd_write(s->proxy.nodes.wake, 1);
+}
 
-	if (now_ms + limit_ms / 2 < s->hurry_ms)
-		s->hurry_ms = now_ms + limit_ms / 2;
-	if (now_ms + limit_ms < s->end_ms)
-		s->end_ms = now_ms + limit_ms;
+void serve_pass_on(struct serve *s)
+{
+	s->has_successor = true;
+	limit(s, &s->tls_end_ms);
 	eventfd_write(s->proxy.nodes.wake, 1);
 }

@@ -1,6 +1,7 @@
 #include "console/proxy/state.h"
 
 #include "common/array.h"
+#include "console/proxy/shared_positions.h"
 
 struct item {
 	uint64_t key;
@@ -79,22 +80,34 @@ void items_put(const struct items *all, struct buf *b)
 	}
 }
 
+/* Returns whether it is new. */
+static bool note_position(struct positions *all, const struct relay_position *p)
+{
+	struct relay_position *known = &all->of[p->group];
+
+	/* After a restore the indexes begin again. */
+	if (p->incarnation == known->incarnation && p->index <= known->index)
+		return false;
+	*known = *p;
+	all->changed[p->group] = ++all->version;
+	return true;
+}
+
 void positions_update(struct positions *all, struct slice seen)
 {
 	struct relay_position p;
 
-	for (struct rd r = rd_of(seen); relay_position_next(&r, &p);) {
-		struct relay_position *known = &all->of[p.group];
-		/* After a restore the indexes begin again. */
-		if (p.incarnation == known->incarnation && p.index <= known->index)
-			continue;
-		*known = p;
-		all->changed[p.group] = ++all->version;
-	}
+	for (struct rd r = rd_of(seen); relay_position_next(&r, &p);)
+		if (note_position(all, &p) && all->shared)
+			shared_positions_store(all->shared, &p);
 }
 
-void positions_put(const struct positions *all, uint64_t *version, struct buf *b)
+void positions_put(struct positions *all, uint64_t *version, struct buf *b)
 {
+	struct relay_position others[RELAY_GROUPS_MAX];
+
+	for (size_t n = all->shared ? shared_positions_load(all->shared, others) : 0; n > 0; n--)
+		note_position(all, &others[n - 1]);
 	for (size_t group = 0; group < RELAY_GROUPS_MAX && *version != all->version; group++)
 		if (all->changed[group] > *version)
 			relay_position_put(b, &all->of[group]);

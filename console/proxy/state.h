@@ -23,9 +23,10 @@ struct positions {
 	uint64_t version; /* counts the changes */
 	uint64_t changed[RELAY_GROUPS_MAX];
 	struct relay_position of[RELAY_GROUPS_MAX];
+	struct shared_positions *shared; /* with the proxy's other processes; may be NULL */
 };
 void positions_update(struct positions *all, struct slice seen);
 /* Appends those that have changed since *version, and updates that. */
-void positions_put(const struct positions *all, uint64_t *version, struct buf *b);
+void positions_put(struct positions *all, uint64_t *version, struct buf *b);
 
 #endif
