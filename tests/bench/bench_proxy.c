@@ -43,6 +43,11 @@ static const struct measurement measurements[] = {
 	 {{"", "errors of autocommit INSERTs through 30 kills", "", NEVER_ABOVE, 0},
 	  {"_wrong", "  rows lost or doubled", "", NEVER_ABOVE, 0},
 	  {"_rows", "  rows acknowledged", "", NONE, 0}}},
+	{"proxy_upgrade",
+	 "20 each of idle, busy, in a transaction, with a named lock and with a temporary table; "
+	 "they stay so for longer than --drain; all runs together",
+	 {{"", "connections without TLS that the proxy's upgrade closes", "", NEVER_ABOVE, 0},
+	  {"_connections", "  all connections", "", NONE, 0}}},
 	{"proxy_pause",
 	 "the longest time between two acknowledged INSERTs on any of 4 connections",
 	 {{"_kill", "longest pause when the serving node is killed", "ms", NEVER_ABOVE, 300},

@@ -7,7 +7,9 @@ import collections
 import contextlib
 import itertools
 import json
+import os
 import re
+import signal
 import subprocess
 import sys
 import threading
@@ -200,6 +202,42 @@ def proxy_kills():
         report(route, len(failed))
         report(f"_wrong{route}", sum(stored[n] != 1 for n in done) + sum(stored[n] > 1 for n in failed))
         report(f"_rows{route}", len(done))
+
+
+def proxy_upgrade():
+    """An upgrade replaces the program's file, and then reloads the proxy."""
+    kinds = [["DO 1"], ["DO 1"], ["BEGIN", "INSERT INTO numbers(n) VALUES (0)"], ["DO GET_LOCK('l{}', 0)"],
+             ["CREATE TEMPORARY TABLE mine(i INT)"]]
+    port, pid_file, closed = cluster.base_port + 25, work / "upgraded.pid", 0
+    PORTS["_upgraded"] = port
+
+    def is_closed(connection):
+        with contextlib.suppress(pymysql.MySQLError):
+            connection.query("DO 1")
+            return False
+        return True
+
+    stack.enter_context(servers.serving([cluster.drover, "-c", cluster.ini, "proxy", "--listen",
+                                         f"127.0.0.1:{port}", "--drain", "2s", "--pid-file", pid_file],
+                                        port, work / "upgraded.log"))
+    stack.callback(lambda: os.kill(int(pid_file.read_text()), signal.SIGTERM))
+    for run in range(RUNS):
+        connections = [connect("_upgraded") for _ in range(100)]
+        for i, connection in enumerate(connections):
+            for sql in kinds[i % len(kinds)]:
+                connection.query(sql.format(100 * run + i))
+        reloading = threading.Thread(target=cluster.run, args=("proxy", "reload", int(pid_file.read_text())))
+        before, until = pid_file.read_text(), time.monotonic() + 4
+        reloading.start()
+        while time.monotonic() < until:
+            list(map(is_closed, connections[::len(kinds)]))
+        reloading.join()
+        assert pid_file.read_text() != before, "the proxy was not replaced"
+        closed += sum(map(is_closed, connections))
+        for connection in connections:
+            connection.close()
+    report(PROXY, closed)
+    report("_connections", 100 * RUNS)
 
 
 def proxy_pause():

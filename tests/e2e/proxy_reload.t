@@ -5,6 +5,8 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/proxy_install.sh
 . "$(dirname "$0")/proxy_install.sh"
+# shellcheck source=tests/e2e/python.sh
+. "$(dirname "$0")/python.sh"
 
 start_cluster c --nodes 1
 add_web_user
@@ -123,4 +125,11 @@ use_program "$WORK/stopper"
 must proxy reload "$pid"
 holds 'SIGTERM during a reload stops the successor too' until_true 60 test ! -e "$socket"
 holds 'only the committed rows exist' sql_gives 2 'SELECT count(*) FROM t'
+
+# --- passing connections on ---
+
+must stop all --yes
+start_cluster secure --nodes 1 --tls --mysql-defaults
+wait_for 60 log_has 1 'feature level [4-9]'
+python_checks proxy_transfer.py
 finish

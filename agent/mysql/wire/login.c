@@ -159,6 +159,8 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	struct auth_user user;
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
 
+	if (known)
+		auth_choose(&user, c->plugin, c->salt, proof);
 	if (!known && may_be_anonymous(c, proof.n > 1)) {
 		session_claim(c->session.listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
@@ -186,7 +188,6 @@ static void take_password(struct mysql_conn *c, struct slice password)
 	struct users *users = local_users(c->server->o.service);
 	uint8_t decrypted[AUTH_RSA_BYTES];
 	struct auth_user user;
-	struct login login;
 
 	if (c->phase == PHASE_ENCRYPTED_PASSWORD) {
 		password = auth_decrypt(password, c->salt, decrypted);
@@ -198,9 +199,8 @@ static void take_password(struct mysql_conn *c, struct slice password)
 	if (password.n > 0 && password.p[password.n - 1] == 0)
 		password.n--;
 	if (find_user(c, &user) &&
-	    (user.has_sha2 ? auth_check_password(&user, password)
-			   : users_check(users, slice_str(c->session.account), password, &login,
-					 NULL) == 0))
+	    (auth_check_password(&user, password) ||
+	     users_check_imported(users, slice_str(c->session.account), password)))
 		admit(c, c->session.user, user.role, false);
 	else
 		deny(c, c->session.user, password.n > 0 || c->phase == PHASE_ENCRYPTED_PASSWORD);
