@@ -133,10 +133,9 @@ static bool find_login(void *ctx, const char *name, struct auth_user *ret_user)
 
 	if (!users_login(node->service.users, slice_str(name), &login))
 		return false;
-	*ret_user = (struct auth_user){
-		.role = login.role, .has_native = login.has_native, .has_sha2 = login.has_sha2};
-	memcpy(ret_user->native, login.native, sizeof login.native);
-	memcpy(ret_user->sha2, login.sha2, sizeof login.sha2);
+	*ret_user = (struct auth_user){.role = login.role, .passwords_n = login.passwords_n};
+	memcpy(ret_user->passwords, login.hashes, sizeof login.hashes);
+	auth_use(ret_user, 0);
 	return true;
 }
 

@@ -86,9 +86,7 @@ static int add_user(struct content *c, const struct value *v)
 		return ERR_CORRUPT;
 	snprintf(row.login.name, sizeof row.login.name, "%.*s",
 		 (int)account_name(row.login.account).n, row.login.account);
-	/* Changes with the password, so that old tokens are no longer valid. */
-	crypto_generichash((uint8_t *)&row.login.version, 8, v[3].s.p, v[3].s.n, NULL, 0);
-	row.login.version = (row.login.version + row.login.role) & INT64_MAX;
+	row.login.version = (row.lineage + row.login.role) & INT64_MAX;
 	if (!ARRAY_RESERVE(c->rows, c->rows_max, c->rows_n + 1))
 		return ERR_NOMEM;
 	c->rows[c->rows_n++] = row;
@@ -239,12 +237,8 @@ void users_end(struct users *u, uint64_t index)
 		struct row *row = &u->next.rows[i];
 		const struct row *old = users_row_of(&u->now, slice_str(row->login.account));
 		bool same = old && old->login.version == row->login.version;
-		if (same && old->remembered) {
-			row->remembered = true;
-			memcpy(row->proof, old->proof, sizeof row->proof);
-			row->login.has_sha2 = old->login.has_sha2;
-			memcpy(row->login.sha2, old->login.sha2, sizeof row->login.sha2);
-		}
+		if (old)
+			users_keep_remembered(row, old);
 		if (same &&
 		    (granted_as_before || !has_lost(&u->now, &u->next, row->login.account))) {
 			row->stamp = old->stamp;
@@ -308,6 +302,14 @@ bool users_login(struct users *u, struct slice name, struct login *ret_login)
 		*ret_login = row->login;
 	pthread_mutex_unlock(&u->lock);
 	return row != NULL;
+}
+
+void users_secret(struct users *u, const char *account, struct login_secret *ret_secret)
+{
+	pthread_mutex_lock(&u->lock);
+	const struct row *row = users_row_of(&u->now, slice_str(account));
+	*ret_secret = row ? row->secret : (struct login_secret){0};
+	pthread_mutex_unlock(&u->lock);
 }
 
 uint64_t users_version(struct users *u)
@@ -415,10 +417,11 @@ json_t *users_json(struct users *u, const char *only)
 			else
 				privileges_print(g->set, ",", &grants);
 		}
-		json_array_append_new(list, json_pack("{s:s,s:s,s:s,s:i,s:s}", "name", who->name,
-						      "host", account_host(who->account), "role",
-						      roles_name(who->role), "has_password", 1,
-						      "grants", buf_str(&grants)));
+		json_array_append_new(
+			list, json_pack("{s:s,s:s,s:s,s:i,s:i,s:s}", "name", who->name, "host",
+					account_host(who->account), "role", roles_name(who->role),
+					"has_password", 1, "has_second_password",
+					who->passwords_n > 1, "grants", buf_str(&grants)));
 	}
 	pthread_mutex_unlock(&u->lock);
 	buf_done(&grants);

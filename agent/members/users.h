@@ -12,6 +12,11 @@
  * the password itself nor the statement that sets it is stored anywhere: the log holds rows.
  * With FEATURE_APPLICATIONS, an account may instead have only the hash of one of MySQL's plugins.
  *
+ * `users.secret` has the hashes of the primary password. With FEATURE_SECOND_PASSWORD, 8 bytes may
+ * follow, the lineage, and then the hashes of a second password, which is accepted too. Sessions,
+ * tickets and tokens are valid while the lineage stays the same, as it does through a rotation.
+ * Where none is stored, it is a hash of the secret.
+ *
  * `users.name` and `grants.user` hold accounts (common/proto/account.h), and so do the names in
  * this interface. A user with a key, and any user of a version without hosts, has the host %.
  *
@@ -20,9 +25,9 @@
  * Hosts, rows for all namespaces and sets other than roles are written only with
  * FEATURE_PRIVILEGES. With FEATURE_APPLICATIONS, `grants.namespace` may be a table's place.
  *
- * users_check takes about 50 ms of CPU when a password is wrong, and the first time it is right. A
- * right password is then remembered in memory, hashed with a key of this process, until the user
- * changes. Callers must bound how many checks run at once.
+ * users_check takes about 50 ms of CPU for each of an account's passwords when a password is wrong,
+ * and the first time it is right. A right password is then remembered in memory, hashed with a key
+ * of this process, while the account has it. Callers must bound how many checks run at once.
  *
  * Threads: any.
  */
@@ -45,6 +50,8 @@
 #define LOGIN_SECRET_BYTES (1 + 20 + 32 + 128) /* version, SHA1, SHA256, Argon2id's text */
 /* The versions. An imported secret has MySQL's hash as its text, and zeros before it. */
 enum { LOGIN_SECRET_OWN = 1, LOGIN_SECRET_IMPORTED };
+#define LOGIN_PASSWORDS 2
+#define LOGIN_LINEAGE_BYTES 8
 #define LOGIN_TOKEN_KEY_BYTES 32
 
 /* Part of NAMESPACE_LIST_SCHEMA. The row `tokens` of `secrets` holds the key with which every node
@@ -88,21 +95,26 @@ size_t users_list(struct users *u, struct conf_user *ret_rows);
 /* --- by password --- */
 
 /* Identifies the rights of a user with a password on an open connection: the number changes when
- * the password or role changes, or when a right in some namespace is revoked or reduced. 0: there
+ * the lineage or role changes, or when a right in some namespace is revoked or reduced. 0: there
  * is no such user. Only valid within this process. */
 uint64_t users_stamp(struct users *u, const char *name);
 /* Rises whenever a user's stamp has changed or a user was dropped. */
 uint64_t users_changes(struct users *u);
 
+struct login_hashes {
+	uint8_t native[20]; /* SHA1(SHA1(password)) */
+	uint8_t sha2[32];   /* SHA256(SHA256(password)) */
+	/* An imported hash gives one of the two; `sha2` only after a check has succeeded. */
+	bool has_native, has_sha2;
+};
+
 struct login {
 	char name[LINK_NAME_MAX]; /* in the spelling it was created with */
 	char account[ACCOUNT_MAX];
 	enum link_role role; /* for all namespaces; 0: none */
-	uint64_t version;    /* changes with role or password */
-	uint8_t native[20];  /* SHA1(SHA1(password)) */
-	uint8_t sha2[32];    /* SHA256(SHA256(password)) */
-	/* An imported hash gives one of the two; `sha2` only after users_check has succeeded. */
-	bool has_native, has_sha2;
+	uint64_t version;    /* changes with role or lineage */
+	unsigned passwords_n;
+	struct login_hashes hashes[LOGIN_PASSWORDS]; /* the primary password first */
 };
 /* Chooses the account for a client that logs in with this name from this numeric address. If there
  * is none, ret_account is empty. Returns whether the name has an account for any host. */
@@ -113,6 +125,8 @@ bool users_login(struct users *u, struct slice name, struct login *ret_login);
  * which. */
 int users_check(struct users *u, struct slice name, struct slice password, struct login *ret_login,
 		struct err *e);
+/* Checks only against hashes of caching_sha2_password, which takes a few milliseconds. */
+bool users_check_imported(struct users *u, struct slice name, struct slice password);
 /* Is users_check cheap for this name and password? */
 bool users_remembers(struct users *u, struct slice name, struct slice password);
 bool users_token_key(struct users *u, uint8_t *ret_key); /* false: no user has a password */
@@ -150,14 +164,35 @@ size_t users_grants_n(struct users *u);
 struct grant *users_list_grants(struct users *u, const char *account, enum link_role role,
 				bool others, size_t *ret_n);
 
-/* [{"name":"alice","host":"%","role":"writer","has_password":1,"grants":"app=reader
- * log=SELECT,INSERT"}]; only the account `only`, or all if it is NULL. */
+/* [{"name":"alice","host":"%","role":"writer","has_password":1,"has_second_password":0,
+ * "grants":"app=reader log=SELECT,INSERT"}]; only the account `only`, or all if it is NULL. */
 json_t *users_json(struct users *u, const char *only);
+
+/* A value of `users.secret`. */
+struct login_secret {
+	size_t n; /* 0: there is no password */
+	uint8_t bytes[LOGIN_PASSWORDS * LOGIN_SECRET_BYTES + LOGIN_LINEAGE_BYTES];
+	bool exported; /* it describes both passwords of an account, also if it has only one */
+};
+void users_secret(struct users *u, const char *account, struct login_secret *ret_secret);
 
 /* Makes the stored form of a password. ERR_INVALID: too short or long; ERR_NOMEM. */
 int login_hash(struct slice password, uint8_t *ret_secret, struct err *e);
 /* Takes the stored form from another cluster, in base64, or the hash of mysql_native_password or
  * caching_sha2_password. ERR_INVALID: it is none of these. */
-int login_hash_take(const char *text, uint8_t *ret_secret, struct err *e);
+int login_hash_take(const char *text, struct login_secret *ret_secret, struct err *e);
+
+struct login_change {
+	const struct login_secret *given; /* NULL: discards the second password */
+	struct slice password;		  /* of `given`; empty: it is not known */
+	bool retains;			  /* the primary password becomes the second */
+	bool has_feature;		  /* FEATURE_SECOND_PASSWORD */
+};
+/* Computes an account's next secret by MySQL 8's rules. A new lineage begins only if a different
+ * primary password is set without `retains`. That keeps the second password, unless `given` is
+ * exported, or the two are hashes of different plugins. With `retains` the latter is an error, and
+ * so is an account without a password. */
+int login_secret_change(const struct login_secret *old, const struct login_change *c,
+			struct login_secret *ret_secret, struct err *e);
 
 #endif

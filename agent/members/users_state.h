@@ -9,14 +9,20 @@
 #include <sodium.h>
 #include <stdatomic.h>
 
-/* A user with a password. */
-struct row {
-	struct login login;
+struct password {
 	char hash[crypto_pwhash_STRBYTES]; /* Argon2id's or MySQL's text */
 	bool imported;
 	bool remembered;
-	uint8_t proof[32]; /* hash of the last right password, with this process's key */
-	uint64_t stamp;	   /* users_stamp() */
+	uint8_t proof[32]; /* hash of the password, with this process's key */
+};
+
+/* A user with a password. */
+struct row {
+	struct login login;
+	struct password passwords[LOGIN_PASSWORDS]; /* as login.hashes */
+	struct login_secret secret;
+	uint64_t lineage;
+	uint64_t stamp; /* users_stamp() */
 };
 
 /* The content of the tables at one time. */
@@ -52,5 +58,7 @@ uint32_t users_granted_in(const struct content *c, const char *account, const ch
 
 /* In users_passwords.c. Sets the row's hashes. false: the secret is malformed. */
 bool users_take_secret(struct row *row, struct slice secret);
+/* Keeps what was remembered of the passwords that both rows have. */
+void users_keep_remembered(struct row *row, const struct row *old);
 
 #endif

@@ -175,12 +175,13 @@ static int take_privilege(struct reading *r)
 static int take_password(struct reading *r)
 {
 	struct token t = token_peek(r->sql, r->at);
+	size_t size = r->c->password_is_hash ? sizeof r->c->password : 257;
 
 	r->c->has_password = true;
 	if (t.kind == TOKEN_PARAM) {
 		r->c->password_is_param = true;
 	} else if ((t.kind != TOKEN_STRING && t.kind != TOKEN_QUOTED) ||
-		   !token_name(t, true, r->c->password, sizeof r->c->password)) {
+		   !token_name(t, true, r->c->password, size)) {
 		return err_set(r->e, ERR_INVALID,
 			       "expected a password: a single-quoted string of at most 256 bytes, "
 			       "or a parameter");
@@ -238,6 +239,7 @@ static bool take_default(struct reading *r)
 
 static int user_clauses(struct reading *r)
 {
+	bool alters = r->c->verb == COMMAND_ALTER_USER;
 	int rc = 0;
 
 	while (rc == 0 && token_peek(r->sql, r->at).kind != TOKEN_END && !take(r, ";")) {
@@ -254,6 +256,10 @@ static int user_clauses(struct reading *r)
 			rc = take_password(r);
 		} else if (take(r, "role")) {
 			rc = take_role(r);
+		} else if (alters && r->c->has_password && take(r, "retain current password")) {
+			r->c->retains_password = true;
+		} else if (alters && take(r, "discard old password")) {
+			r->c->discards_password = true;
 		} else {
 			r->at = at;
 			rc = finish_account(r);
@@ -281,6 +287,10 @@ static int parse_user(struct reading *r, enum command_verb verb)
 	if (rc == 0 && verb == COMMAND_CREATE_USER && !c->has_password)
 		return err_set(r->e, ERR_INVALID,
 			       "a user needs a password: CREATE USER … PASSWORD '…'");
+	if (rc == 0 && c->discards_password && c->has_password)
+		return err_set(r->e, ERR_INVALID,
+			       "DISCARD OLD PASSWORD cannot be combined with a new password; use "
+			       "two statements");
 	return rc;
 }
 
@@ -395,7 +405,10 @@ static int parse_set_password(struct reading *r)
 		return rc;
 	if (!wrapped && text[0] == '*' && strspn(text + 1, "0123456789ABCDEF") == 40 && !text[41])
 		return unsupported(r, "MySQL's hash of a password", "give the password itself");
-	return wrapped && !take(r, ")") ? expected(r, ")") : finish(r);
+	if (wrapped && !take(r, ")"))
+		return expected(r, ")");
+	r->c->retains_password = take(r, "retain current password");
+	return finish(r);
 }
 
 static int parse_lock(struct reading *r)

@@ -5,6 +5,8 @@
  *   … PASSWORD HASH 'text'                 what 'drover user export' has kept of one
  *   … IDENTIFIED WITH plugin AS 'hash'     MySQL's; also IDENTIFIED BY PASSWORD 'hash'
  *   SET PASSWORD [FOR account] = 'text'
+ *   … RETAIN CURRENT PASSWORD              after the password of ALTER USER or SET PASSWORD
+ *   ALTER USER account DISCARD OLD PASSWORD
  *   DROP USER [IF EXISTS] account
  *   GRANT role ON namespace TO account
  *   GRANT privilege, … ON namespace.* TO account      also ON *.* and ON namespace.table
@@ -88,7 +90,8 @@ struct command {
 	bool has_password;
 	bool password_is_param; /* it is the statement's only parameter */
 	bool password_is_hash;
-	char password[257];
+	char password[512]; /* an exported hash is longer than any password */
+	bool retains_password, discards_password;
 	bool has_role;
 	enum link_role role;		   /* 0: none */
 	char namespace[SQL_NAMESPACE_MAX]; /* GRANT, REVOKE; "*": everywhere */

@@ -19,6 +19,10 @@ static const struct flag flags[] = {
 	{"role", 'r', FLAG_TEXT, "ROLE", "reader", "add: admin, writer, reader or proxy"},
 	{"password", 'p', FLAG_BOOL, NULL, NULL,
 	 "add: use a password instead of a key, read from the terminal or stdin"},
+	{"retain", 0, FLAG_BOOL, NULL, NULL,
+	 "passwd: also accept the current password, and close no connection"},
+	{"discard-old", 0, FLAG_BOOL, NULL, NULL,
+	 "passwd: only stop accepting the retained password"},
 	{0},
 };
 
@@ -30,9 +34,10 @@ static json_t *user_row(const json_t *row, const json_t *keyed)
 	bool any = !host[0] || strcmp(host, "%") == 0;
 	const json_t *there = any ? keys_user(keyed, json_field_text(row, "name")) : NULL;
 
-	return json_pack("{s:s,s:s,s:s,s:b,s:s,s:s}", "name", json_field_text(row, "name"), "host",
-			 any ? "%" : host, "role", json_field_text(row, "role"), "password",
-			 json_field_int(row, "has_password") != 0, "grants",
+	return json_pack("{s:s,s:s,s:s,s:b,s:b,s:s,s:s}", "name", json_field_text(row, "name"),
+			 "host", any ? "%" : host, "role", json_field_text(row, "role"), "password",
+			 json_field_int(row, "has_password") != 0, "second_password",
+			 json_field_int(row, "has_second_password") != 0, "grants",
 			 json_field_text(row, "grants"), "key",
 			 there ? json_field_text(there, "key") : "");
 }
@@ -68,7 +73,10 @@ static int user_list(struct cli *cli)
 		table_cell(t, TINT_PLAIN, "%s%s%s", json_field_text(u, "name"), any ? "" : "@",
 			   any ? "" : host);
 		table_cell(t, TINT_PLAIN, "%s", json_field_text(u, "role"));
-		table_cell(t, password ? TINT_PLAIN : TINT_DIM, "%s", password ? "yes" : "no");
+		table_cell(t, password ? TINT_PLAIN : TINT_DIM, "%s",
+			   json_field_flag(u, "second_password") ? "two"
+			   : password				 ? "yes"
+								 : "no");
 		table_cell(t, TINT_PLAIN, "%s", json_field_text(u, "grants"));
 		table_cell(t, TINT_PLAIN, "%s", json_field_text(u, "key"));
 	}
@@ -227,6 +235,19 @@ static int set_password(struct cli *cli, const char *fmt, const char *name, cons
 	return rc;
 }
 
+static int user_passwd(struct cli *cli, const char *name, struct err *e)
+{
+	if (cli_flag(cli, "retain"))
+		return set_password(cli, "ALTER USER '%s' PASSWORD ? RETAIN CURRENT PASSWORD", name,
+				    "changed", e);
+	if (!cli_flag(cli, "discard-old"))
+		return set_password(cli, "ALTER USER '%s' PASSWORD ?", name, "changed", e);
+	int rc = change(cli, "ALTER USER '%s' DISCARD OLD PASSWORD", name, NULL, e);
+	if (rc == 0)
+		say(cli, name, "", "discarded", "may log in only with the newest password");
+	return rc;
+}
+
 /* Is it a role, or a list like "select,insert"? The agent checks the privileges' names. */
 static bool is_grantable(const char *text)
 {
@@ -346,6 +367,8 @@ static int run_user(struct cli *cli)
 		return cli_usage(cli, "%s" CLI_NO_DRY_RUN, what);
 	if (cli->argc != verbs[i].arguments && !(i == 3 && cli->argc == 4))
 		return cli_usage(cli, "usage: user %s %s", what, verbs[i].usage);
+	if (cli_flag(cli, "retain") + cli_flag(cli, "discard-old") > (i == 1))
+		return cli_usage(cli, "--retain and --discard-old are for passwd, one at a time");
 	if (i == 0 && cli_flag(cli, "password") && !create_format(cli))
 		return cli_usage(
 			cli,
@@ -356,7 +379,7 @@ static int run_user(struct cli *cli)
 	else if (i == 0)
 		rc = user_add(cli, cli->argv[1], &e);
 	else if (i == 1)
-		rc = set_password(cli, "ALTER USER '%s' PASSWORD ?", cli->argv[1], "changed", &e);
+		rc = user_passwd(cli, cli->argv[1], &e);
 	else if (i == 5)
 		rc = export(cli, cli->argv[1], &e);
 	else if (i == 4)
@@ -368,7 +391,8 @@ static int run_user(struct cli *cli)
 
 static bool asks_password(const struct cli *cli)
 {
-	return strcmp(cli->argv[0], "passwd") == 0 || cli_flag(cli, "password");
+	return (strcmp(cli->argv[0], "passwd") == 0 && !cli_flag(cli, "discard-old")) ||
+	       cli_flag(cli, "password");
 }
 
 const struct command command_user = {
@@ -382,7 +406,9 @@ const struct command command_user = {
 		   "also change the cluster. The role proxy can only run 'drover proxy'. "
 		   "'add' creates a key readable only by you, or changes "
 		   "an existing user's role. HTTP and MySQL need passwords, set by 'add "
-		   "--password' and 'passwd'. 'grant' gives a role, or privileges such as "
+		   "--password' and 'passwd'. To rotate one, run 'passwd --retain', change the "
+		   "clients, and run 'passwd --discard-old'. 'grant' gives a role, or privileges "
+		   "such as "
 		   "'select,insert', in one namespace. A user with a password may be NAME@HOST. "
 		   "'export FILE' writes such users and their password hashes as a script for "
 		   "another cluster; directory and continuous backups include them too.",

@@ -37,7 +37,7 @@ static const char *const queries[] = {
 	/* In group 0's tables; agent/members/users.h has the format of a secret. */
 	[FLAVOR_DROVER] = "SELECT name, CASE substr(secret, 1, 1) "
 			  "WHEN x'01' THEN '*' || hex(substr(secret, 2, 20)) "
-			  "WHEN x'02' THEN substr(secret, 54) ELSE '' END "
+			  "WHEN x'02' THEN substr(secret, 54, 128) ELSE '' END "
 			  "FROM users WHERE role <> 'dropped' ORDER BY 1",
 };
 

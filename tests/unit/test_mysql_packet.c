@@ -158,10 +158,13 @@ static void only_the_password_s_holder_can_prove_it(void **state)
 		proof[i] = first[i] ^ mask[i];
 	assert_true(auth_check(&user, AUTH_SHA2, salt, slice_of(proof, 32)));
 	assert_false(auth_check(&user, AUTH_NATIVE, salt, slice_of(proof, 32)));
+	user.passwords_n = 2;
+	user.passwords[1].has_sha2 = true;
+	memcpy(user.passwords[1].sha2, user.sha2, sizeof user.sha2);
 	assert_true(auth_check_password(&user, slice_str("secret")));
 	assert_false(auth_check_password(&user, slice_str("Secret")));
 	assert_false(auth_check_password(&user, slice_str("")));
-	user.has_sha2 = false;
+	user.has_sha2 = user.passwords[1].has_sha2 = false;
 	assert_false(auth_check(&user, AUTH_SHA2, salt, slice_of(proof, 32)));
 	assert_false(auth_check_password(&user, slice_str("secret")));
 }

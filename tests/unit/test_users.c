@@ -173,20 +173,21 @@ static void what_mysql_checks_is_the_hash_of_the_hash(void **state)
 
 static void a_password_is_carried_to_another_cluster_by_its_hash(void **state)
 {
-	uint8_t kept[LOGIN_SECRET_BYTES], taken[LOGIN_SECRET_BYTES];
+	uint8_t kept[LOGIN_SECRET_BYTES];
+	struct login_secret taken;
 	char text[256];
 
 	(void)state;
 	assert_int_equal(login_hash(slice_str("password"), kept, NULL), 0);
 	sodium_bin2base64(text, sizeof text, kept, sizeof kept, sodium_base64_VARIANT_ORIGINAL);
-	assert_int_equal(login_hash_take(text, taken, NULL), 0);
-	assert_memory_equal(taken, kept, sizeof kept);
+	assert_int_equal(login_hash_take(text, &taken, NULL), 0);
+	assert_memory_equal(taken.bytes, kept, sizeof kept);
 	/* One that costs more to check is not taken. */
 	assert_non_null(strstr((char *)kept + 53, "t=2"));
 	memcpy(strstr((char *)kept + 53, "t=2"), "t=9", 3);
 	sodium_bin2base64(text, sizeof text, kept, sizeof kept, sodium_base64_VARIANT_ORIGINAL);
-	assert_int_equal(login_hash_take(text, taken, NULL), ERR_INVALID);
-	assert_int_equal(login_hash_take("password", taken, NULL), ERR_INVALID);
+	assert_int_equal(login_hash_take(text, &taken, NULL), ERR_INVALID);
+	assert_int_equal(login_hash_take("password", &taken, NULL), ERR_INVALID);
 }
 
 static void the_most_specific_host_is_chosen(void **state)

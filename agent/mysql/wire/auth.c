@@ -50,6 +50,31 @@ bool auth_check(const struct auth_user *user, const char *plugin, const uint8_t 
 	return user->has_native && check_native(user->native, salt, proof);
 }
 
+void auth_use(struct auth_user *user, unsigned which)
+{
+	const struct login_hashes *h = &user->passwords[which];
+
+	user->has_native = h->has_native;
+	user->has_sha2 = h->has_sha2;
+	memcpy(user->native, h->native, sizeof user->native);
+	memcpy(user->sha2, h->sha2, sizeof user->sha2);
+}
+
+void auth_choose(struct auth_user *user, const char *plugin, const uint8_t *salt,
+		 struct slice proof)
+{
+	unsigned undecided = 0;
+
+	for (unsigned i = 0; i < user->passwords_n; i++) {
+		auth_use(user, i);
+		if (auth_check(user, plugin, salt, proof))
+			return;
+		if (!user->has_native || !user->has_sha2)
+			undecided = i;
+	}
+	auth_use(user, undecided);
+}
+
 bool auth_is_proof(const char *plugin, struct slice proof)
 {
 	bool none = proof.n == 0 || (proof.n == 1 && proof.p[0] == 0);
@@ -60,11 +85,15 @@ bool auth_is_proof(const char *plugin, struct slice proof)
 bool auth_check_password(const struct auth_user *user, struct slice password)
 {
 	uint8_t first[32], again[32];
+	bool right = false;
 
 	crypto_hash_sha256(first, password.p, password.n);
 	crypto_hash_sha256(again, first, sizeof first);
 	sodium_memzero(first, sizeof first);
-	return user->has_sha2 && sodium_memcmp(again, user->sha2, sizeof again) == 0;
+	for (unsigned i = 0; i < user->passwords_n; i++)
+		right |= user->passwords[i].has_sha2 &&
+			 sodium_memcmp(again, user->passwords[i].sha2, sizeof again) == 0;
+	return right;
 }
 
 static struct {

@@ -7,6 +7,7 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_AUTH_H
 #define DROVER_AGENT_MYSQL_WIRE_AUTH_H
 
+#include "agent/members/users.h"
 #include "common/link.h"
 #include "common/mysql/packet.h"
 
@@ -15,6 +16,9 @@
 
 struct auth_user {
 	enum link_role role;
+	unsigned passwords_n;
+	struct login_hashes passwords[LOGIN_PASSWORDS];
+	/* Of the password with which the login goes on: */
 	bool has_native, has_sha2;
 	uint8_t native[20]; /* SHA1(SHA1(password)) */
 	uint8_t sha2[32];   /* SHA256(SHA256(password)) */
@@ -26,6 +30,12 @@ struct auth_users {
 	void *ctx;
 };
 
+void auth_use(struct auth_user *user, unsigned which);
+/* Uses the password that the proof matches; else one that it cannot rule out, because that lacks a
+ * hash; else the primary one. */
+void auth_choose(struct auth_user *user, const char *plugin, const uint8_t *salt,
+		 struct slice proof);
+
 /* Does the proof, made with this salt, match the user's password? An empty proof means an empty
  * password, which no user has. */
 bool auth_check(const struct auth_user *user, const char *plugin, const uint8_t *salt,
@@ -33,7 +43,7 @@ bool auth_check(const struct auth_user *user, const char *plugin, const uint8_t 
 
 /* Does `proof` have the form that the plugin uses? */
 bool auth_is_proof(const char *plugin, struct slice proof);
-/* Checks the password itself, which may only be sent encrypted. */
+/* Checks the password itself, which may only be sent encrypted, against all that have `sha2`. */
 bool auth_check_password(const struct auth_user *user, struct slice password);
 
 /* Without TLS, a client encrypts the password with an RSA key of this process. The first call of

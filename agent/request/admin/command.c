@@ -25,7 +25,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define TRIES_MAX 200 /* of a GRANT or REVOKE that races with others for the same account */
+#define TRIES_MAX 200 /* of a change that races with others for the same account */
 
 /* Makes the request fail if the condition holds; command_written gives the reason. */
 #define FAIL_IF(condition) "CASE WHEN " condition " THEN precondition_failed() ELSE ?2 END"
@@ -38,9 +38,11 @@
 		IS_THERE) ", ?3, 0) ON CONFLICT(name) DO UPDATE SET role = excluded.role, " \
 			  "secret = excluded.secret, key = CASE role WHEN 'dropped' THEN "  \
 			  "NULL ELSE key END"
+/* ?4 is the secret from which the new one was computed. */
 #define SET_PASSWORD                                                                        \
 	"INSERT INTO users(name, role, secret, since_us) VALUES(?1, ?2, ?3, 0) ON CONFLICT" \
-	"(name) DO UPDATE SET secret = excluded.secret"
+	"(name) DO UPDATE SET secret = CASE WHEN secret IS ?4 THEN excluded.secret ELSE "   \
+	"precondition_failed() END"
 #define SET_ROLE "UPDATE users SET role = ?2 WHERE name = ?1"
 /* Keys are dropped separately (users.h): the row is deleted only if the user has none. */
 #define DROP "DELETE FROM users WHERE name = ?1 AND key IS NULL"
@@ -55,6 +57,11 @@
 static bool is_admin(const struct job *job)
 {
 	return job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE;
+}
+
+static bool rotates(const struct command *c)
+{
+	return c->retains_password || c->discards_password;
 }
 
 static bool may(const struct job *job)
@@ -72,7 +79,7 @@ static bool may(const struct job *job)
 	case COMMAND_SHOW_GRANTS:
 		return is_admin(job) || !c->user[0] || strcasecmp(c->user, job_account(job)) == 0;
 	case COMMAND_ALTER_USER:
-		return is_admin(job) || (!c->has_role && !c->password_is_hash &&
+		return is_admin(job) || (!c->has_role && !c->password_is_hash && !rotates(c) &&
 					 strcasecmp(c->user, job_account(job)) == 0);
 	default:
 		return is_admin(job);
@@ -86,14 +93,42 @@ static bool is_grant(const struct command *c)
 	return c->verb == COMMAND_GRANT || c->verb == COMMAND_REVOKE;
 }
 
-static int write_change(struct job *job, const uint8_t *secret, struct err *e)
+static int write_password(struct job *job, const struct login_secret *given, struct err *e)
 {
 	const struct command *c = job->command;
-	uint8_t token_key[LOGIN_TOKEN_KEY_BYTES] = {0};
-	struct value key = value_blob(slice_of(token_key, sizeof token_key));
+	struct login_change change = {
+		.given = c->has_password ? given : NULL,
+		.password = slice_str(c->password_is_hash ? "" : c->password),
+		.retains = c->retains_password,
+		.has_feature = features_on(job->service->features, FEATURE_SECOND_PASSWORD)};
+	struct login_secret old = {0}, next;
+	uint8_t token_key[LOGIN_TOKEN_KEY_BYTES];
+
+	if (c->verb == COMMAND_ALTER_USER)
+		users_secret(job->service->users, c->user, &old);
+	if (!old.n && !c->has_password)
+		return err_set(e, ERR_CONFLICT, "'%s' has just lost its password", c->user);
+	int rc = login_secret_change(&old, &change, &next, e);
+	if (rc == 0) {
+		struct value v[] = {value_text(slice_str(c->user)),
+				    value_text(slice_str(roles_name(c->role))),
+				    value_blob(slice_of(next.bytes, next.n)),
+				    old.n ? value_blob(slice_of(old.bytes, old.n)) : value_null()};
+		job_add(job, c->verb == COMMAND_CREATE_USER ? CREATE : SET_PASSWORD, v);
+		randombytes_buf(token_key, sizeof token_key);
+		v[0] = value_blob(slice_of(token_key, sizeof token_key));
+		job_add(job, TOKEN_KEY, v);
+	}
+	sodium_memzero(&old, sizeof old);
+	sodium_memzero(&next, sizeof next);
+	return rc;
+}
+
+static int write_change(struct job *job, const struct login_secret *secret, struct err *e)
+{
+	const struct command *c = job->command;
 	struct value v[] = {value_text(slice_str(c->user)),
-			    value_text(slice_str(roles_name(c->role))),
-			    value_blob(slice_of(secret, LOGIN_SECRET_BYTES))};
+			    value_text(slice_str(roles_name(c->role)))};
 
 	if (is_grant(c))
 		return grants_write(job, e);
@@ -105,10 +140,8 @@ static int write_change(struct job *job, const uint8_t *secret, struct err *e)
 			job_add(job, NOTE_DROPPED, v);
 			job_add(job, FORGET_DROPPED, v);
 		}
-	} else if (c->has_password) {
-		job_add(job, c->verb == COMMAND_CREATE_USER ? CREATE : SET_PASSWORD, v);
-		randombytes_buf(token_key, sizeof token_key);
-		job_add(job, TOKEN_KEY, &key);
+	} else if ((c->has_password || c->discards_password) && write_password(job, secret, e)) {
+		return e->code;
 	}
 	if (c->verb == COMMAND_ALTER_USER && c->has_role)
 		job_add(job, SET_ROLE, v);
@@ -163,7 +196,7 @@ static int check_user(struct job *job, struct err *e)
 		return 0;
 	if (!there)
 		return c->if_clause ? 1 : no_user(c, e);
-	if (c->verb == COMMAND_ALTER_USER && !c->has_password && !c->has_role)
+	if (c->verb == COMMAND_ALTER_USER && !c->has_password && !c->has_role && !rotates(c))
 		return 1;
 	if (!has_password && !c->has_password && !is_grant(c))
 		return c->if_clause ? 1
@@ -192,11 +225,13 @@ static int check_user(struct job *job, struct err *e)
 /* Every node checks this before it forwards the statement, since an older leader would ignore hosts
  * and widen privileges. A new cluster has the feature a moment after it starts, which is waited
  * for. Returns as check_user() does. */
-static int check_feature(struct job *job, const uint8_t *secret, struct err *e)
+static int check_feature(struct job *job, const struct login_secret *secret, struct err *e)
 {
 	const struct command *c = job->command;
 
-	if (secret[0] == LOGIN_SECRET_IMPORTED)
+	if (rotates(c) || secret->n > LOGIN_SECRET_BYTES)
+		return service_await_feature(job, FEATURE_SECOND_PASSWORD, "second passwords", e);
+	if (secret->bytes[0] == LOGIN_SECRET_IMPORTED)
 		return service_await_feature(job, FEATURE_APPLICATIONS, "MySQL's password hashes",
 					     e);
 	if (privileges_table_of(c->place)[0])
@@ -223,27 +258,28 @@ static void reply_done(struct job *job)
 static void work_user(struct job *job)
 {
 	struct command *c = job->command;
-	uint8_t secret[LOGIN_SECRET_BYTES] = {0};
+	struct login_secret secret = {.n = LOGIN_SECRET_BYTES};
 	struct core_view v;
 	struct err e;
 
-	int rc = c->password_is_hash ? login_hash_take(c->password, secret, &e) : 0;
+	int rc = c->password_is_hash ? login_hash_take(c->password, &secret, &e) : 0;
 	if (rc == 0)
-		rc = check_feature(job, secret, &e);
+		rc = check_feature(job, &secret, &e);
 	service_view(job->service, META_GROUP, &v);
 	if (rc == 0 && v.role != RAFT_LEADER) {
-		sodium_memzero(secret, sizeof secret);
+		sodium_memzero(&secret, sizeof secret);
 		job_fail_not_leader(job);
 		return;
 	}
 	if (rc == 0)
 		rc = check_user(job, &e);
 	if (rc == 0 && c->has_password && !c->password_is_hash)
-		rc = login_hash(slice_str(c->password), secret, &e);
+		rc = login_hash(slice_str(c->password), secret.bytes, &e);
 	if (rc == 0)
-		rc = write_change(job, secret, &e);
-	sodium_memzero(secret, sizeof secret);
-	sodium_memzero(c->password, sizeof c->password);
+		rc = write_change(job, &secret, &e);
+	sodium_memzero(&secret, sizeof secret);
+	if (rc)
+		sodium_memzero(c->password, sizeof c->password);
 	if (rc < 0)
 		job_fail_err(job, &e);
 	else if (rc > 0)
@@ -252,13 +288,13 @@ static void work_user(struct job *job)
 		service_write_meta(job, SQL_BRIEF);
 }
 
-bool command_written(struct job *job)
+static bool retry_change(struct job *job)
 {
 	struct store_request *r = &job->request;
 	struct command *c = job->command;
 
 	if (r->status != ERR_SQL || r->err.detail.reason != REASON_PRECONDITION ||
-	    (c->verb != COMMAND_CREATE_USER && !is_grant(c)))
+	    (c->verb != COMMAND_CREATE_USER && c->verb != COMMAND_ALTER_USER && !is_grant(c)))
 		return false;
 	if (c->verb == COMMAND_CREATE_USER) {
 		r->status = err_because(&r->err, ERR_EXISTS, REASON_USER_EXISTS, c->user,
@@ -267,13 +303,22 @@ bool command_written(struct job *job)
 		return false;
 	}
 	if (++job->tries == TRIES_MAX) {
-		r->status = err_set(&r->err, ERR_CONFLICT,
-				    "the privileges of '%s' keep changing; try again", c->user);
+		r->status =
+			err_set(&r->err, ERR_CONFLICT, "the %s of '%s' keep changing; try again",
+				is_grant(c) ? "privileges" : "passwords", c->user);
 		return false;
 	}
 	job_restart(job);
 	pool_submit(job);
 	return true;
+}
+
+bool command_written(struct job *job)
+{
+	if (retry_change(job))
+		return true;
+	sodium_memzero(job->command->password, sizeof job->command->password);
+	return false;
 }
 
 static void show_grants(struct job *job)
@@ -497,8 +542,9 @@ static int take_password(struct command *c, const struct sql_statement *s, struc
 {
 	struct rd params = s->params;
 	struct value v = s->params_n == 1 ? value_get(&params) : value_null();
+	size_t max = c->password_is_hash ? sizeof c->password - 1 : LOGIN_PASSWORD_MAX;
 
-	if (v.type != VALUE_TEXT || v.s.n >= sizeof c->password || memchr(v.s.p, 0, v.s.n))
+	if (v.type != VALUE_TEXT || v.s.n > max || memchr(v.s.p, 0, v.s.n))
 		return err_set(e, ERR_INVALID,
 			       "the password parameter must be a string of at most 256 bytes");
 	memcpy(c->password, v.s.p, v.s.n);
@@ -556,13 +602,14 @@ static bool restate_set_password(struct job *job)
 	struct command *c = job->command;
 	struct value password = value_text(slice_str(c->password));
 	struct buf *body = &job->restated;
-	char sql[ACCOUNT_MAX + 48];
+	char sql[ACCOUNT_MAX + 72];
 	struct sql_writer w;
 
 	if (!c->user[0])
 		snprintf(c->user, sizeof c->user, "%s", job_account(job));
-	snprintf(sql, sizeof sql, "ALTER USER '%.*s'@'%s' PASSWORD ?", (int)account_name(c->user).n,
-		 c->user, account_host(c->user));
+	snprintf(sql, sizeof sql, "ALTER USER '%.*s'@'%s' PASSWORD ?%s",
+		 (int)account_name(c->user).n, c->user, account_host(c->user),
+		 c->retains_password ? " RETAIN CURRENT PASSWORD" : "");
 	buf_init(body, SQL_REQUEST_BYTES_MAX);
 	sql_request_begin(&w, body, &job->sql, 1);
 	sql_request_add(&w, slice_str(sql), &password, 1);

@@ -45,10 +45,16 @@ static void put_user_change(const struct command *c, struct buf *text)
 	else if (c->verb == COMMAND_ALTER_USER && c->has_role)
 		buf_printf(text, "gave user '%s' the role %s%s", c->user, roles_name(c->role),
 			   c->has_password ? " and a new password" : "");
+	else if (c->discards_password)
+		buf_printf(text, "discarded the old password of user '%s'", c->user);
 	else if (c->verb == COMMAND_ALTER_USER)
 		buf_printf(text, "changed the password of user '%s'", c->user);
 	else if (c->verb == COMMAND_GRANT || c->verb == COMMAND_REVOKE)
 		put_grant(c, text);
+	if (c->retains_password)
+		buf_printf(text, ", and retained the old password");
+	else if (c->discards_password && c->has_role)
+		buf_printf(text, ", and discarded the old password");
 }
 
 static void put_namespace(const struct job *job, struct buf *text)

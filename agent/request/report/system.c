@@ -137,9 +137,9 @@ static json_t *list_users(struct asking *a)
 	for (size_t i = 0; i < n; i++) {
 		json_t *o = user_of(list, keyed[i].name);
 		if (!o) {
-			o = json_pack("{s:s,s:s,s:s,s:i,s:s}", "name", keyed[i].name, "host", "%",
-				      "role", roles_name(keyed[i].role), "has_password", 0,
-				      "grants", "");
+			o = json_pack("{s:s,s:s,s:s,s:i,s:i,s:s}", "name", keyed[i].name, "host",
+				      "%", "role", roles_name(keyed[i].role), "has_password", 0,
+				      "has_second_password", 0, "grants", "");
 			json_array_append_new(list, o);
 		}
 		json_object_set_new(o, "has_key", json_integer(1));
@@ -364,7 +364,9 @@ static const struct {
 	 "TEXT,keep_log_after INTEGER",
 	 list_namespaces},
 	{"tables", "namespace TEXT,name TEXT,type TEXT,sql TEXT", list_tables},
-	{"users", "name TEXT,role TEXT,has_key INTEGER,has_password INTEGER,grants TEXT,host TEXT",
+	{"users",
+	 "name TEXT,role TEXT,has_key INTEGER,has_password INTEGER,grants TEXT,host TEXT,"
+	 "has_second_password INTEGER",
 	 list_users},
 	{"cluster_groups",
 	 "group_id INTEGER,name TEXT,role TEXT,leader_id INTEGER,term INTEGER,first_index INTEGER,"
