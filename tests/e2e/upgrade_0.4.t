@@ -67,7 +67,7 @@ like "$(d config set mysql_checks=reject 2>&1)" 'finish the upgrade first' 'an o
 lead 3
 run_is 1 'a new one refuses it too' d config set mysql_checks=reject
 like "$err" 'need drover 0.5.0 .*drover upgrade n1' 'and says what to do'
-run d sql --node n3 -e "ALTER USER amy PASSWORD 'other' RETAIN CURRENT PASSWORD"
+run d sql n3 -e "ALTER USER amy PASSWORD 'other' RETAIN CURRENT PASSWORD"
 like "$code $err" '^[1-8] .*second passwords need' 'a second password waits for the upgrade'
 run_is 0 'setting the same password does not, and closes no session' d sql -e "ALTER USER amy PASSWORD 'amy-password'"
 still_serves 'a new leader' 1

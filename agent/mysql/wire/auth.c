@@ -52,7 +52,7 @@ bool auth_check(const struct auth_user *user, const char *plugin, const uint8_t 
 
 void auth_use(struct auth_user *user, unsigned which)
 {
-	const struct login_hashes *h = &user->passwords[which];
+	const struct auth_hashes *h = &user->passwords[which];
 
 	user->has_native = h->has_native;
 	user->has_sha2 = h->has_sha2;

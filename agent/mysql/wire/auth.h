@@ -7,17 +7,23 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_AUTH_H
 #define DROVER_AGENT_MYSQL_WIRE_AUTH_H
 
-#include "agent/members/users.h"
 #include "common/link.h"
 #include "common/mysql/packet.h"
 
 #define AUTH_NATIVE "mysql_native_password"
 #define AUTH_SHA2 "caching_sha2_password"
 
+#define AUTH_PASSWORDS 2
+
+struct auth_hashes {
+	bool has_native, has_sha2;
+	uint8_t native[20], sha2[32];
+};
+
 struct auth_user {
 	enum link_role role;
 	unsigned passwords_n;
-	struct login_hashes passwords[LOGIN_PASSWORDS];
+	struct auth_hashes passwords[AUTH_PASSWORDS]; /* the primary one first */
 	/* Of the password with which the login goes on: */
 	bool has_native, has_sha2;
 	uint8_t native[20]; /* SHA1(SHA1(password)) */

@@ -6,6 +6,7 @@
 #include "agent/request/admin/event_rows.h"
 #include "agent/request/admin/grants.h"
 #include "agent/request/admin/lock_rows.h"
+#include "agent/request/admin/passwords.h"
 #include "agent/request/admin/snapshot_copies.h"
 #include "agent/request/base/placement.h"
 #include "agent/request/base/service.h"
@@ -27,22 +28,6 @@
 
 #define TRIES_MAX 200 /* of a change that races with others for the same account */
 
-/* Makes the request fail if the condition holds; command_written gives the reason. */
-#define FAIL_IF(condition) "CASE WHEN " condition " THEN precondition_failed() ELSE ?2 END"
-#define IS_THERE \
-	"EXISTS(SELECT 1 FROM users WHERE name = ?1 AND role <> 'dropped' AND secret IS NOT NULL)"
-
-/* A user with a key has a row already, and keeps the key unless the user was dropped. */
-#define CREATE                                                                              \
-	"INSERT INTO users(name, role, secret, since_us) VALUES(?1, " FAIL_IF(              \
-		IS_THERE) ", ?3, 0) ON CONFLICT(name) DO UPDATE SET role = excluded.role, " \
-			  "secret = excluded.secret, key = CASE role WHEN 'dropped' THEN "  \
-			  "NULL ELSE key END"
-/* ?4 is the secret from which the new one was computed. */
-#define SET_PASSWORD                                                                        \
-	"INSERT INTO users(name, role, secret, since_us) VALUES(?1, ?2, ?3, 0) ON CONFLICT" \
-	"(name) DO UPDATE SET secret = CASE WHEN secret IS ?4 THEN excluded.secret ELSE "   \
-	"precondition_failed() END"
 #define SET_ROLE "UPDATE users SET role = ?2 WHERE name = ?1"
 /* Keys are dropped separately (users.h): the row is deleted only if the user has none. */
 #define DROP "DELETE FROM users WHERE name = ?1 AND key IS NULL"
@@ -52,7 +37,6 @@
 #define FORGET_DROPPED                                                                             \
 	"DELETE FROM secrets WHERE name IN (SELECT name FROM secrets WHERE name GLOB 'dropped:*' " \
 	"ORDER BY rowid DESC LIMIT -1 OFFSET 4096)"
-#define TOKEN_KEY "INSERT OR IGNORE INTO secrets(name, value) VALUES('tokens', ?1)"
 
 static bool is_admin(const struct job *job)
 {
@@ -93,37 +77,6 @@ static bool is_grant(const struct command *c)
 	return c->verb == COMMAND_GRANT || c->verb == COMMAND_REVOKE;
 }
 
-static int write_password(struct job *job, const struct login_secret *given, struct err *e)
-{
-	const struct command *c = job->command;
-	struct login_change change = {
-		.given = c->has_password ? given : NULL,
-		.password = slice_str(c->password_is_hash ? "" : c->password),
-		.retains = c->retains_password,
-		.has_feature = features_on(job->service->features, FEATURE_SECOND_PASSWORD)};
-	struct login_secret old = {0}, next;
-	uint8_t token_key[LOGIN_TOKEN_KEY_BYTES];
-
-	if (c->verb == COMMAND_ALTER_USER)
-		users_secret(job->service->users, c->user, &old);
-	if (!old.n && !c->has_password)
-		return err_set(e, ERR_CONFLICT, "'%s' has just lost its password", c->user);
-	int rc = login_secret_change(&old, &change, &next, e);
-	if (rc == 0) {
-		struct value v[] = {value_text(slice_str(c->user)),
-				    value_text(slice_str(roles_name(c->role))),
-				    value_blob(slice_of(next.bytes, next.n)),
-				    old.n ? value_blob(slice_of(old.bytes, old.n)) : value_null()};
-		job_add(job, c->verb == COMMAND_CREATE_USER ? CREATE : SET_PASSWORD, v);
-		randombytes_buf(token_key, sizeof token_key);
-		v[0] = value_blob(slice_of(token_key, sizeof token_key));
-		job_add(job, TOKEN_KEY, v);
-	}
-	sodium_memzero(&old, sizeof old);
-	sodium_memzero(&next, sizeof next);
-	return rc;
-}
-
 static int write_change(struct job *job, const struct login_secret *secret, struct err *e)
 {
 	const struct command *c = job->command;
@@ -140,7 +93,7 @@ static int write_change(struct job *job, const struct login_secret *secret, stru
 			job_add(job, NOTE_DROPPED, v);
 			job_add(job, FORGET_DROPPED, v);
 		}
-	} else if ((c->has_password || c->discards_password) && write_password(job, secret, e)) {
+	} else if ((c->has_password || c->discards_password) && passwords_write(job, secret, e)) {
 		return e->code;
 	}
 	if (c->verb == COMMAND_ALTER_USER && c->has_role)

@@ -7,12 +7,13 @@ import urllib.error
 import urllib.request
 
 from cluster import Rejected, attempt, check, check_error, eventually
-from proxied import CLOSED, Proxy, Session, cluster, create_accounts, direct, directory, lead, settled, threads
+from proxied import (CLOSED, Proxy, Session, cluster, create_accounts, direct, directory, lead, settled,
+                     threads)
 
 # As MySQL 8.4 has stored the password "pw".
 NATIVE = "mysql_native_password AS '*D821809F681A40A6E379B50D0463EFAE20BDD122'"
-SHA2 = ("caching_sha2_password AS 0x24412430303524657A1E551D010A25136704294968696A4C0D622673712F33637376627179"
-        "73356F68413945674B4D4B5635787A58542F76777A4F6B693968337A5567377736")
+SHA2 = ("caching_sha2_password AS 0x24412430303524657A1E551D010A25136704294968696A4C0D622673712F3363737662"
+        "717973356F68413945674B4D4B5635787A58542F76777A4F6B693968337A5567377736")
 PORT = cluster.base_port + 7  # of n2
 marks = itertools.count()
 

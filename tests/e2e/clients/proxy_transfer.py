@@ -14,7 +14,7 @@ from pathlib import Path
 from cluster import check, eventually
 from proxied import CLOSED, PASSWORD, Session, cluster, create_accounts, direct, directory, outcome, threads
 
-DRAIN_S = 0.2
+DRAIN_MS = 200
 METRICS = f"127.0.0.1:{cluster.base_port + 23}"
 program, pid_file, log, path = (Path(directory, name) for name in ("drover", "pid", "log", "sock"))
 started = []
@@ -39,9 +39,8 @@ def use_program(target):
 def start():
     use_program(os.path.abspath(cluster.drover))
     with open(log, "w") as output:
-        started.append(subprocess.Popen([program, "-c", cluster.ini, "proxy", "--socket", path, "--pid-file",
-                                         pid_file, "--metrics", METRICS, "--drain", f"{DRAIN_S * 1000:.0f}ms"],
-                                        stderr=output).pid)
+        flags = ["--socket", path, "--pid-file", pid_file, "--metrics", METRICS, "--drain", f"{DRAIN_MS}ms"]
+        started.append(subprocess.Popen([program, "-c", cluster.ini, "proxy", *flags], stderr=output).pid)
     eventually(lambda: "ready on" in log.read_text(), True)
     return started[-1]
 
@@ -94,7 +93,7 @@ def every_kind_survives():
         second = reload()
         reload()
         check("a process exits once it has passed everything on", ends(second), True)
-        time.sleep(5 * DRAIN_S)
+        time.sleep(5 * DRAIN_MS / 1000)
     finally:
         over.set()
     rows = sum(writer.result() for writer in writers)
@@ -119,8 +118,8 @@ def every_kind_survives():
     check("and half of a packet", outcome(partial.packet)[:1], b"\0")
     check("connection ids stay", [s("SELECT CONNECTION_ID()") for s in others], [[(s.id,)] for s in others])
     total = len(idle) + len(others)
-    check("the metrics count them", [metric(name) for name in ("clients", "inherited_total", "accepted_total")],
-          [total, total, 0])
+    check("the metrics count them",
+          [metric(name) for name in ("clients", "inherited_total", "accepted_total")], [total, total, 0])
     connect().must(f"KILL {lock.id}")
     check("KILL finds such a session", eventually(lambda: lock("DO 1"), CLOSED), CLOSED)
     for session in idle:
