@@ -206,7 +206,7 @@ def proxy_kills():
 
 def proxy_upgrade():
     """An upgrade replaces the program's file, and then reloads the proxy."""
-    kinds = [["DO 1"], ["DO 1"], ["BEGIN", "INSERT INTO numbers(n) VALUES (0)"], ["DO GET_LOCK('l{}', 0)"],
+    kinds = [["DO 1"], ["DO 1"], ["BEGIN", "INSERT INTO numbers VALUES ({}, 0)"], ["DO GET_LOCK('l{}', 0)"],
              ["CREATE TEMPORARY TABLE mine(i INT)"]]
     port, pid_file, closed = cluster.base_port + 25, work / "upgraded.pid", 0
     PORTS["_upgraded"] = port
