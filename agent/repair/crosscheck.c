@@ -112,23 +112,12 @@ static void note_difference(struct round *r, uint64_t ns, bool proven)
 	store_note_damage(r->store, ns, &d);
 }
 
-/* Digests are listed by name, and at the barrier the name may have been another namespace's. */
-static bool had_entries(const struct crosscheck *c, uint64_t ns)
-{
-	char id[24];
-
-	snprintf(id, sizeof id, "%" PRIu64, ns);
-	return json_object_get(json_object_get(c->votes[c->n].digests, "by_id"), id) != NULL;
-}
-
 /* Returns the other voters that have this node's digest, a bit for each. */
 static unsigned judge_copy(struct round *r, const struct copy_status *copy, const char *name)
 {
 	struct crosscheck *c = r->c;
-	struct digest_verdict v = {.confirmed = true, .same = ~0u};
+	struct digest_verdict v = digest_vote_judge_copy(c->votes, c->n + 1, c->n, name, copy->ns);
 
-	if (had_entries(c, copy->ns))
-		v = digest_vote_judge(c->votes, c->n + 1, c->n, name);
 	if (v.outvoted)
 		note_difference(r, copy->ns, v.proven);
 	if (v.confirmed) {

@@ -142,3 +142,14 @@ struct digest_verdict digest_vote_judge(const struct digest_vote *all, size_t n,
 		v.outvoted && has_agreed(own, own, namespace) && is_majority(votes, n, witnesses);
 	return v;
 }
+
+struct digest_verdict digest_vote_judge_copy(const struct digest_vote *votes, size_t n, size_t self,
+					     const char *namespace, uint64_t id)
+{
+	char key[24];
+
+	snprintf(key, sizeof key, "%llu", (unsigned long long)id);
+	return json_object_get(json_object_get(votes[self].digests, "by_id"), key)
+		       ? digest_vote_judge(votes, n, self, namespace)
+		       : (struct digest_verdict){.confirmed = true, .same = ~0u};
+}

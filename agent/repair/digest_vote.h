@@ -48,5 +48,9 @@ struct digest_verdict {
 /* votes[self] must have a digest of that namespace. */
 struct digest_verdict digest_vote_judge(const struct digest_vote *votes, size_t n, size_t self,
 					const char *namespace);
+/* The same for the copy with that id. Digests are listed by name, which at the barrier may have
+ * been another namespace's. A copy that had no entries then counts as confirmed. */
+struct digest_verdict digest_vote_judge_copy(const struct digest_vote *votes, size_t n, size_t self,
+					     const char *namespace, uint64_t id);
 
 #endif

@@ -119,6 +119,25 @@ static void proof_needs_earlier_agreement_and_the_same_libraries(void **state)
 	judge(5, "bbaaa", "yyyy.", "outvoted disputed ", 3);
 }
 
+static void a_copy_without_entries_counts_as_confirmed(void **state)
+{
+	struct digest_vote v[3];
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++)
+		v[i] = (struct digest_vote){.voter = true,
+					    .digests = json_pack("{s:{s:s}, s:{s:s}, s:i}",
+								 "namespaces", "shop",
+								 i ? "a" : "b", "by_id", "7",
+								 i ? "a" : "b", "meta_index", 5)};
+	assert_true(digest_vote_judge_copy(v, 3, 0, "shop", 7).outvoted);
+	/* The name has been dropped and used again since the barrier. */
+	struct digest_verdict later = digest_vote_judge_copy(v, 3, 0, "shop", 8);
+	assert_true(later.confirmed && !later.outvoted && !later.disputed);
+	for (size_t i = 0; i < 3; i++)
+		json_decref(v[i].digests);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -127,6 +146,7 @@ int main(void)
 		cmocka_unit_test(a_copy_is_confirmed_by_a_majority_of_all_voters),
 		cmocka_unit_test(a_copy_is_outvoted_only_by_such_a_majority),
 		cmocka_unit_test(proof_needs_earlier_agreement_and_the_same_libraries),
+		cmocka_unit_test(a_copy_without_entries_counts_as_confirmed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
