@@ -351,7 +351,8 @@ static void take_message(struct proxy_session *s, const struct relay_message *m)
 	case RELAY_CLOSED:
 		if (m->text.n)
 			close_lost(s, m->text);
-		deliver(s);
+		if (!s->replay.phase)
+			deliver(s);
 		detach(s, false);
 		s->client.closing = true;
 		break;

@@ -1,4 +1,6 @@
 """What only the proxy promises. The other modules send some of their MySQL sessions through it too."""
+import time
+
 import errors
 import hostile
 from draft import Draft
@@ -36,6 +38,19 @@ def read_on_another_connection(job, table):
     job.write(draft, draft.insert(table, row))
     found = reader.run(f"SELECT {COLUMNS} FROM {table} WHERE id = %s", [row.id]).rows
     expect(list(map(to_row, found)), [row], "a session read through the proxy")
+
+
+@operation(errors.TRANSACTION, least=2, protocol=[TEXT], node=[PROXY], table=TABLES)
+def open_transaction(job, table):
+    """It stays open for long, so that faults meet it. A replay must keep its generated values."""
+    session, draft = job.session, Draft(job)
+    with job.transaction(draft, "REPEATABLE READ"):
+        session.run(f"SELECT id FROM {table} WHERE id = %s", [job.fresh()])
+        session.run("SET @made = CONCAT(NOW(6), UUID(), RAND())")
+        before = session.run("SELECT @made").rows
+        time.sleep(0.3)
+        job.execute(draft.insert(table, draft.new_row()))
+        expect(session.run("SELECT @made").rows, before, "the values that a transaction has generated")
 
 
 @operation(errors.WRITE, least=2, protocol=[TEXT], node=[PROXY], user=USERS[1:])
