@@ -256,8 +256,9 @@ static int settings_row(void *ctx, const struct value *v, unsigned n)
 {
 	struct executor *s = ctx;
 
-	assert(n == 1);
-	settings_commit(s->all->env->settings, v->s, identity_get(s->all->identity).id, s->applied);
+	assert(n == 2);
+	settings_commit(s->all->env->settings, v[0].s, v[1].s, identity_get(s->all->identity).id,
+			s->applied);
 	return 0;
 }
 
@@ -266,7 +267,9 @@ static void load_settings(struct executor *s)
 	struct err e = {0};
 
 	if (s->all->env->settings && !speculates(s) &&
-	    store_select(s->store, META_NS, SETTINGS_SELECT, settings_row, s, &e) < 0)
+	    store_select(s->store, META_NS,
+			 "SELECT (" SETTINGS_SELECT "), (" SETTINGS_VERSIONS_SELECT ")",
+			 settings_row, s, &e) < 0)
 		cannot_read(s, &e);
 }
 

@@ -13,10 +13,11 @@ struct settings {
 	char path[CONF_PATH_MAX + 16];
 	json_t *saved; /* the values in the file; NULL: it is damaged */
 	struct log_limit limit;
+	_Atomic uint64_t changes;
 	pthread_mutex_t lock; /* guards the rest */
 	bool started;
 	json_int_t incarnation, index;
-	json_t *stored, *overrides, *running, *restart, *ignored;
+	json_t *stored, *versions, *overrides, *running, *restart, *ignored;
 };
 
 static void replace(json_t **at, json_t *take_json)
@@ -33,6 +34,7 @@ int settings_new(struct settings **ret_settings, struct agent_conf *conf, struct
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory for the settings");
 	*s = (struct settings){.conf = conf,
+			       .changes = 1,
 			       .stored = json_object(),
 			       .overrides = conf_setting_overrides(conf),
 			       .running = json_object(),
@@ -164,9 +166,11 @@ static void save(struct settings *s, json_t *take_copy)
 	json_decref(take_copy);
 }
 
-void settings_commit(struct settings *s, struct slice stored, uint64_t incarnation, uint64_t index)
+void settings_commit(struct settings *s, struct slice stored, struct slice versions,
+		     uint64_t incarnation, uint64_t index)
 {
 	json_t *values = json_loadb((const char *)stored.p, stored.n, 0, NULL);
+	json_t *counts = json_loadb((const char *)versions.p, versions.n, 0, NULL);
 
 	pthread_mutex_lock(&s->lock);
 	/* Indexes of different incarnations cannot be compared. */
@@ -178,9 +182,15 @@ void settings_commit(struct settings *s, struct slice stored, uint64_t incarnati
 		if (!json_equal(values, s->stored)) {
 			replace(&s->stored, json_incref(values));
 			apply(s);
+			s->changes++;
+		}
+		if (counts && !json_equal(counts, s->versions)) {
+			replace(&s->versions, json_incref(counts));
+			s->changes++;
 		}
 	}
 	json_decref(values);
+	json_decref(counts);
 	json_t *copy = json_equal(s->stored, s->saved) ? NULL : make_copy(s);
 	pthread_mutex_unlock(&s->lock);
 	if (copy)
@@ -193,6 +203,40 @@ void settings_reload(struct settings *s, const struct agent_conf *file)
 	replace(&s->overrides, conf_setting_overrides(file));
 	apply(s);
 	pthread_mutex_unlock(&s->lock);
+}
+
+static int put_field(json_t *variables, const char *name, const char *field, const json_t *value)
+{
+	if (!json_object_get(variables, name))
+		json_object_set_new(variables, name, json_object());
+	return json_object_set_new(json_object_get(variables, name), field, json_deep_copy(value));
+}
+
+json_t *settings_variables(struct settings *s)
+{
+	json_t *variables = json_object(), *value;
+	const char *name;
+	int rc = 0;
+
+	pthread_mutex_lock(&s->lock);
+	json_object_foreach(s->stored, name, value)
+	{
+		if (conf_setting_variable(name))
+			rc |= put_field(variables, conf_setting_variable(name), "value", value);
+	}
+	json_object_foreach(s->versions, name, value)
+	{
+		rc |= put_field(variables, name, "version", value);
+	}
+	pthread_mutex_unlock(&s->lock);
+	if (rc)
+		replace(&variables, NULL);
+	return variables;
+}
+
+uint64_t settings_changes(const struct settings *s)
+{
+	return s->changes;
 }
 
 json_t *settings_status(struct settings *s)

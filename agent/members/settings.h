@@ -20,6 +20,11 @@
 #define SETTINGS_SELECT                                                   \
 	"SELECT json_group_object(substr(name, 9), CAST(value AS TEXT)) " \
 	"FROM (SELECT name, value " SETTINGS_ROWS " ORDER BY name)"
+/* For each of MySQL's variables, how often it was set. A node that has changed its own value with
+ * SET GLOBAL learns from this that the cluster's was set again, even to the same value. */
+#define SETTINGS_VERSIONS_SELECT                                                \
+	"SELECT json_group_object(substr(name, 10), value) FROM secrets WHERE " \
+	"name >= 'variable:' AND name < 'variable;'"
 
 struct settings;
 
@@ -30,10 +35,17 @@ void settings_offer(struct settings *s, const json_t *copy);
 /* Applies all settings to conf. From then on, only the live ones change. Writes no file. */
 void settings_start(struct settings *s);
 
-/* Applies and saves the committed result of SETTINGS_SELECT. Group 0's thread only. */
-void settings_commit(struct settings *s, struct slice stored, uint64_t incarnation, uint64_t index);
+/* Applies and saves the committed results of the two queries. Group 0's thread only. */
+void settings_commit(struct settings *s, struct slice stored, struct slice versions,
+		     uint64_t incarnation, uint64_t index);
 /* Takes the overrides from an agent.ini that was read again. */
 void settings_reload(struct settings *s, const struct agent_conf *file);
+
+/* MySQL's variables as {NAME: {"value","version"}}, where either may be missing. The caller frees
+ * it. NULL: no memory. */
+json_t *settings_variables(struct settings *s);
+/* Rises when that may have changed, and is never 0. One atomic read. */
+uint64_t settings_changes(const struct settings *s);
 
 /* The copy in use, with the sets "overrides" (from agent.ini), "running" (without defaults),
  * "restart" (waiting for one) and "ignored". The caller frees it. */

@@ -55,6 +55,11 @@ void plan_kill(struct emit *m, const struct ast *x)
 /* CREATE USER, GRANT and others may be drover's own; there are no caches to flush. */
 void plan_other(struct emit *m, const struct ast *x)
 {
+	if (x->word == W_RESET && x->first && x->first->word == W_PERSIST) {
+		m->d->kind = PLAN_SESSION;
+		m->d->tree = x;
+		return;
+	}
 	if (x->word == W_FLUSH)
 		m->d->kind = PLAN_NOTHING;
 	else if (x->word == W_CREATE || x->word == W_ALTER || x->word == W_DROP ||

@@ -351,7 +351,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	d->changes_schema = (d->kind == PLAN_WRITE || d->kind == PLAN_DATABASE) && !is_on_rows(x);
 	/* DDL can be left with nothing to execute. In the releases, FLUSH and CHECK do not commit.
 	 */
-	d->commits = x->kind == AST_MAINTAIN || x->kind == AST_OTHER
+	d->commits = x->kind == AST_MAINTAIN || (x->kind == AST_OTHER && d->kind != PLAN_SESSION)
 			     ? m->c->session->variables->defaults.compat
 			     : d->kind == PLAN_NOTHING;
 	d->on_rows = assigns || x->kind == AST_EXPLAIN;

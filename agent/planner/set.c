@@ -67,17 +67,26 @@ static void value(struct emit *m, const struct ast *x)
 	}
 }
 
+/* Nodes restart one at a time, so they would disagree about a value that waits for a restart. */
+static const char *scope_of(struct emit *m, enum word word)
+{
+	if (word == W_PERSIST_ONLY)
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'PERSIST_ONLY': use SET "
+			  "PERSIST, which takes effect on all nodes at once");
+	return word == W_GLOBAL ? "@@global." : word == W_PERSIST ? "@@persist." : "@@";
+}
+
 static void assign(struct emit *m, const struct ast *x)
 {
 	const struct ast *to = x->first;
-	bool global = to->word == W_GLOBAL || to->word == W_PERSIST || to->word == W_PERSIST_ONLY;
 
 	if (ast_find(to, AST_QUALIFIER)) {
 		emit_fail(m, 1193, "HY000", "Unknown system variable '%.*s'", (int)to->n,
 			  (const char *)m->sql.p + to->at);
 		return;
 	}
-	name_of(m, to->kind == AST_VARIABLE ? "@" : global ? "@@global." : "@@", to->text);
+	name_of(m, to->kind == AST_VARIABLE ? "@" : scope_of(m, to->word), to->text);
 	bool is_value = to->next->kind != AST_DEFAULT && to->next->kind != AST_NAME;
 	if (to->kind == AST_VARIABLE && is_value) {
 		struct typed t = resolve(m, to->next);
@@ -115,7 +124,7 @@ static void characters(struct emit *m, const struct ast *x)
 /* Without SESSION it is for the next transaction only, which its name tells. */
 static void isolation(struct emit *m, const struct ast *x)
 {
-	const char *scope = x->word == W_GLOBAL ? "@@global." : x->word ? "@@" : "next ";
+	const char *scope = x->word ? scope_of(m, x->word) : "next ";
 
 	for (const struct ast *o = x->first; o; o = o->next) {
 		if (o->word != W_ISOLATION) {

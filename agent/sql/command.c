@@ -424,6 +424,17 @@ static int parse_event(struct reading *r)
 	return expected(r, "LIST, TIMES, APPROVE, CLAIM, UPDATE, FORGET or SWITCH");
 }
 
+static int parse_variables(struct reading *r)
+{
+	static const char *const words[] = {"set", "reset", "await"};
+
+	r->c->verb = COMMAND_CLUSTER_VARIABLES;
+	for (r->c->variables = 0; r->c->variables <= VARIABLES_AWAIT; r->c->variables++)
+		if (take(r, words[r->c->variables]))
+			return finish(r);
+	return expected(r, "SET, RESET or AWAIT");
+}
+
 static bool take_id(struct reading *r, uint64_t *ret_id)
 {
 	struct token t = next(r);
@@ -489,6 +500,8 @@ static int parse_cluster(struct reading *r)
 		return parse_lock(r);
 	if (take(r, "event"))
 		return parse_event(r);
+	if (take(r, "variables"))
+		return parse_variables(r);
 	if (take(r, "set"))
 		return parse_set_node(r);
 	if (take(r, "pin"))

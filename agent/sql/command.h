@@ -19,6 +19,7 @@
  *   CLUSTER LOCK TAKE | GIVE | SEE | RENEW | LIST | CLEAR   for the agents themselves:
  *                                          agent/request/admin/lock_rows.h
  *   CLUSTER EVENT …                        likewise: agent/request/admin/event_rows.h
+ *   CLUSTER VARIABLES …                    likewise: agent/request/admin/variable_rows.h
  *   CLUSTER KILL TRANSACTION id
  *   CLUSTER KILL CONNECTION | QUERY id     of a proxy's client, on whichever node it is
  *   KILL [SESSION] id
@@ -63,6 +64,7 @@ enum command_verb {
 	COMMAND_CLUSTER_PIN, /* without a node: UNPIN */
 	COMMAND_CLUSTER_LOCK,
 	COMMAND_CLUSTER_EVENT,
+	COMMAND_CLUSTER_VARIABLES,
 	COMMAND_KILL,
 	COMMAND_SYSTEM,
 	COMMAND_NAMESPACE,
@@ -70,6 +72,7 @@ enum command_verb {
 };
 
 enum command_lock { LOCK_TAKE, LOCK_GIVE, LOCK_SEE, LOCK_RENEW, LOCK_LIST, LOCK_CLEAR };
+enum command_variables { VARIABLES_SET, VARIABLES_RESET, VARIABLES_AWAIT };
 enum command_event {
 	EVENTS_LIST,
 	EVENTS_TIMES,
@@ -109,6 +112,7 @@ struct command {
 	uint64_t transaction;	/* CLUSTER KILL */
 	enum command_lock lock; /* CLUSTER LOCK */
 	enum command_event event;
+	enum command_variables variables;
 	struct slice tables; /* FLUSH: "a, shop.b", in the statement's text */
 	struct namespace_statement on_namespace;
 	struct conflict_statement on_conflict;

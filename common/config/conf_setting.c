@@ -53,6 +53,13 @@ static const char *why_per_node(const struct conf_key *row)
 	return NULL;
 }
 
+const char *conf_setting_variable(const char *name)
+{
+	size_t n = strlen(SETTING_VARIABLE_PREFIX);
+
+	return strncmp(name, SETTING_VARIABLE_PREFIX, n) == 0 ? name + n : NULL;
+}
+
 bool conf_setting_is_shared(const struct conf_key *row)
 {
 	return !why_per_node(row);
@@ -89,7 +96,9 @@ int conf_setting_find(const char *name, struct conf_setting *ret_setting, struct
 		found = s;
 	}
 	if (!found.row)
-		return err_set(e, ERR_INVALID, "unknown setting '%.60s'; see 'drover config list'",
+		return err_set(e, ERR_INVALID,
+			       "unknown setting '%.60s'; see 'drover config list', or write "
+			       "mysql.NAME for a MySQL variable",
 			       name);
 	const char *why = why_per_node(found.row);
 	if (why)
@@ -203,6 +212,8 @@ int conf_setting_merge(json_t *values, json_t *changes, struct err *e)
 	{
 		struct conf_setting s = {0};
 		uint64_t number = 0;
+		if (conf_setting_variable(name))
+			continue;
 		if (conf_setting_find(name, &s, e))
 			return ERR_INVALID;
 		if (json_is_null(value))

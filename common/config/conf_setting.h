@@ -4,6 +4,9 @@
  * {"raft.election_ms":"1500"}; NULL is an empty set. A node uses the value in its agent.ini, else
  * the stored one, else the default. Unknown names in a set, from a later version, are skipped.
  *
+ * A set also has the stored values of MySQL's global variables, as mysql.NAME. They have no key in
+ * agent.ini, and only nodes can check them (agent/request/admin/variable_rows.h).
+ *
  * Threads: no state.
  */
 #ifndef DROVER_COMMON_CONFIG_CONF_SETTING_H
@@ -13,6 +16,7 @@
 #include "common/json.h"
 
 #define SETTING_TEXT_MAX 64
+#define SETTING_VARIABLE_PREFIX "mysql."
 #define SETTING_FILE "settings" /* in the data directory: agent/members/settings.h */
 
 struct conf_setting {
@@ -21,6 +25,8 @@ struct conf_setting {
 	bool live; /* a running agent applies it */
 };
 
+/* Returns the NAME of mysql.NAME; NULL: it is another setting. */
+const char *conf_setting_variable(const char *name);
 bool conf_setting_is_shared(const struct conf_key *row);
 /* Iterates: for (struct conf_setting s = {0}; conf_setting_next(&s);) */
 bool conf_setting_next(struct conf_setting *s);
@@ -38,7 +44,8 @@ int conf_setting_apply(const struct conf_setting *s, const char *value, struct a
 json_t *conf_setting_overrides(const struct agent_conf *c);
 
 /* Applies `changes` to `values`, in canonical spelling; null removes a value. ERR_INVALID
- * also for values that could lock the administrator out, or would have no effect. */
+ * also for values that could lock the administrator out, or would have no effect. Changes of
+ * MySQL's variables are skipped. */
 int conf_setting_merge(json_t *values, json_t *changes, struct err *e);
 /* Checks ranges and the rules between keys for a node with these overrides. */
 int conf_setting_check(const json_t *overrides, const json_t *stored, struct err *e);

@@ -2,6 +2,7 @@
 #include "console/cli/cli.h"
 #include "console/cluster/settings.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define ASK_MS 2000
@@ -35,7 +36,8 @@ static json_t *describe(const struct cluster_view *view, const struct conf_setti
 	json_t *running = json_object();
 
 	for (n = view->nodes; n < end; n++) {
-		const json_t *values = settings_of(n, "running");
+		const json_t *values =
+			settings_of(n, conf_setting_variable(s->name) ? "stored" : "running");
 		if (values)
 			json_object_set_new(running, n->conf->name,
 					    json_string(conf_setting_value(s, values, NULL)));
@@ -54,6 +56,18 @@ static json_t *describe(const struct cluster_view *view, const struct conf_setti
 		json_object_set_new(item, exceptions[i].field, names);
 	}
 	return item;
+}
+
+/* A variable's default depends on other settings and on the node, so it is left empty. */
+static json_t *describe_variable(const struct cluster_view *view, const char *name,
+				 const json_t *stored)
+{
+	static const struct conf_key row = {
+		.fallback = "", .allowed = "", .help = "a global variable of MySQL"};
+	struct conf_setting s = {.row = &row, .live = true};
+
+	snprintf(s.name, sizeof s.name, "%s", name);
+	return describe(view, &s, stored);
 }
 
 static const char *notes_of(const json_t *item, struct buf *b)
@@ -116,13 +130,29 @@ static int show(struct cli *cli, const json_t *only, bool value_only, struct err
 		if (!only || json_object_get(only, s.name))
 			json_array_append_new(items, describe(view, &s, stored));
 	}
-	if (cli->output == OUTPUT_JSON)
+	json_t *listed = json_deep_copy(only ? only : stored);
+	for (void *at = json_object_iter(listed); at; at = json_object_iter_next(listed, at)) {
+		if (conf_setting_variable(json_object_iter_key(at)))
+			json_array_append_new(
+				items, describe_variable(view, json_object_iter_key(at), stored));
+	}
+	json_decref(listed);
+	/* An empty line would be a valid sql_mode. */
+	const json_t *first = json_array_get(items, 0);
+	const char *variable = conf_setting_variable(json_field_text(first, "name"));
+	int rc = 0;
+	if (value_only && variable && !json_object_get(stored, json_field_text(first, "name")))
+		rc = err_set(
+			e, ERR_NOT_FOUND,
+			"the cluster stores no value for %s; SELECT @@global.%s shows a node's",
+			variable, variable);
+	else if (cli->output == OUTPUT_JSON)
 		output_json(stdout, json_pack("{s:O}", "settings", items));
 	else
 		print_items(cli, items, value_only);
 	json_decref(items);
 	cluster_view_free(view);
-	return 0;
+	return rc;
 }
 
 /* Reads "SETTING...", or with values "SETTING=VALUE", "SETTING VALUE" and "SETTING = VALUE". */
@@ -132,9 +162,11 @@ static int read_arguments(const struct cli *cli, bool with_values, json_t *chang
 		const char *word = cli->argv[i], *value = NULL;
 		size_t n = strcspn(word, with_values ? "=" : "");
 		char name[SETTING_TEXT_MAX];
-		struct conf_setting s;
+		struct conf_setting s = {0};
 		snprintf(name, sizeof name, "%.*s", (int)n, word);
-		if (conf_setting_find(name, &s, e))
+		for (size_t k = 0; name[k]; k++)
+			s.name[k] = (char)tolower((unsigned char)name[k]);
+		if (!conf_setting_variable(s.name) && conf_setting_find(name, &s, e))
 			return e->code;
 		if (word[n]) {
 			value = word + n + 1;
@@ -142,7 +174,8 @@ static int read_arguments(const struct cli *cli, bool with_values, json_t *chang
 			i += i + 1 < cli->argc && strcmp(cli->argv[i + 1], "=") == 0;
 			if (++i == cli->argc)
 				return err_set(e, ERR_INVALID, "%s needs a value: %s", s.name,
-					       s.row->allowed);
+					       s.row ? s.row->allowed
+						     : "as for SET PERSIST, without quotes");
 			value = cli->argv[i];
 		}
 		if (json_object_get(changes, s.name))
@@ -221,6 +254,7 @@ const struct command command_config = {
 	.help = "show or change the settings of all nodes",
 	.details = "A setting is a key of agent.ini with its section, as in 'drover config set "
 		   "limits.statement_ms=60000'. A node's agent.ini overrides the cluster's value. "
-		   "See drover-configuration(7).",
+		   "mysql.NAME is a global variable of MySQL, as SET PERSIST stores it. See "
+		   "drover-configuration(7).",
 	.parts = parts,
 };

@@ -392,7 +392,7 @@ static void print_settings(const struct event *event, struct buf *b)
 {
 	buf_printf(b,
 		   "SET drover_read_consistency = 'linearizable', collation_connection = '%s', "
-		   "sql_mode = ",
+		   "autocommit = 1, transaction_read_only = 0, sql_mode = ",
 		   collation_of(event->attributes.connection)->name);
 	my_text_print(event->sql_mode, b);
 	buf_put_text(b, ", time_zone = ");

@@ -6,6 +6,7 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/planner/context/ignored_settings.h"
+#include "agent/planner/context/persisted.h"
 
 #include <string.h>
 #include <strings.h>
@@ -26,9 +27,26 @@ static bool set_next(struct mysql_session *s, const char *name, const struct val
 	return true;
 }
 
+static bool is_persist(const char *name)
+{
+	return strncmp(name, "@@persist.", 10) == 0;
+}
+
 static bool is_global(const char *name)
 {
-	return strncmp(name, "@@global.", 9) == 0;
+	return strncmp(name, "@@global.", 9) == 0 || is_persist(name);
+}
+
+/* A system variable's name without @@ and scope. */
+static struct slice unscoped(const char *name)
+{
+	return slice_str(is_global(name) ? strchr(name, '.') + 1 : name + 2);
+}
+
+/* A proxy's client does not choose its node, so its SET GLOBAL is meant for all. */
+static bool is_for_cluster(const struct mysql_session *s, const char *name)
+{
+	return is_persist(name) || (s->failover && is_global(name));
 }
 
 /* `name` as SET has it: "@@autocommit", "@mine". Those of SET GLOBAL are not the session's. */
@@ -84,7 +102,7 @@ static bool is_last_id(const char *name)
 
 static bool is_scheduler(const char *name)
 {
-	return strcasecmp(name, "@@global.event_scheduler") == 0;
+	return is_global(name) && slice_is(unscoped(name), "event_scheduler");
 }
 
 /* A dump, an import or a stored program may repeat the settings under which an object was created,
@@ -114,13 +132,11 @@ static bool also_sets(const struct plan *d, const char *wanted)
 static int check_effect(struct mysql_session *s, const char *name, const struct value *v,
 			struct err *e)
 {
-	const char *plain = name + (is_global(name) ? 9 : 2);
-	enum ignored_verdict verdict =
-		ignored_settings_check(&s->variables, slice_str(plain), v, e);
+	enum ignored_verdict verdict = ignored_settings_check(&s->variables, unscoped(name), v, e);
 
 	if (verdict == IGNORED_NOT)
 		return 0;
-	bool of_client = strcasecmp(plain, "max_join_size") == 0 &&
+	bool of_client = slice_is(unscoped(name), "max_join_size") &&
 			 also_sets(&s->run.d, "@@sql_safe_updates");
 	if (verdict == IGNORED_FAILS && !of_client && !may_restore_settings(s)) {
 		if (s->variables.defaults.rejects)
@@ -137,7 +153,7 @@ static void complete_ansi(struct mysql_session *s, const char *name, struct valu
 			  struct buf *text)
 {
 	if (v->type != VALUE_TEXT || !s->variables.defaults.mysql ||
-	    (strcasecmp(name, "@@sql_mode") != 0 && strcasecmp(name, "@@global.sql_mode") != 0))
+	    !slice_is(unscoped(name), "sql_mode"))
 		return;
 	unsigned modes = sql_mode_read(v->s, NULL);
 	if (!(modes & MODE_ANSI) || modes & MODE_ONLY_FULL_GROUP_BY || may_restore_settings(s))
@@ -160,7 +176,7 @@ static int set_system(struct mysql_session *s, const char *name, struct value v,
 
 	buf_init(&text, VARIABLE_BYTES_MAX);
 	complete_ansi(s, name, &v, &text);
-	int rc = is_global(name) ? shared_set_global(s->loop, slice_str(name), &v, e)
+	int rc = is_global(name) ? shared_set_global(s->loop, unscoped(name), &v, e)
 				 : variables_set(&s->variables, slice_str(name), &v, e);
 	buf_done(&text);
 	return rc;
@@ -212,7 +228,7 @@ static int check_settings(struct mysql_session *s, const struct sql_result *r, s
 			rc = my_refuse(e, 1229, "HY000",
 				       "Variable 'event_scheduler' applies to the whole cluster, "
 				       "and needs a SET GLOBAL of its own");
-		else if (strncmp(name, "@@", 2) == 0)
+		else if (strncmp(name, "@@", 2) == 0 && !is_persist(name))
 			rc = check_effect(s, name, &v, e);
 		if (rc || d->names_n == 1 || strncmp(name, "@@", 2) != 0 ||
 		    (is_last_id(name) && v.type == VALUE_INT))
@@ -227,13 +243,128 @@ static int check_settings(struct mysql_session *s, const struct sql_result *r, s
 	return rc;
 }
 
+/* Finds what the cluster is to store. A SET GLOBAL that cannot be stored is left to this node. */
+static int collect_changes(struct mysql_session *s, const struct sql_result *r,
+			   json_t **ret_changes, struct err *e)
+{
+	const char *name = (const char *)s->run.d.names.data;
+	struct rd values = r->values;
+	struct buf text;
+
+	for (uint32_t i = 0; i < s->run.d.names_n && i < r->columns_n && r->rows_n;
+	     i++, name += strlen(name) + 1) {
+		struct value v = value_get(&values);
+		if (!is_for_cluster(s, name))
+			continue;
+		if (!*ret_changes && !(*ret_changes = json_object()))
+			return err_set(e, ERR_NOMEM, "out of memory");
+		buf_init(&text, VARIABLE_BYTES_MAX);
+		complete_ansi(s, name, &v, &text);
+		int rc = persisted_add(*ret_changes, s->variables.defaults.mysql, unscoped(name),
+				       &v, e);
+		buf_done(&text);
+		if (rc && is_persist(name))
+			return rc;
+	}
+	return 0;
+}
+
+/* `stored`: the changes of collect_changes() were. If this is not among them, it is this node's. */
+static int set_for_cluster(struct mysql_session *s, const char *name, struct value v, bool stored,
+			   struct err *e)
+{
+	struct err why;
+
+	if (persisted_add(NULL, false, unscoped(name), &v, &why) == 0) {
+		if (stored)
+			return 0;
+		err_set(&why, ERR_UNSUPPORTED, "it needs feature level 5; upgrade all nodes");
+	}
+	int rc = set_system(s, name, v, e);
+	if (rc == 0) {
+		err_wrap(&why, "Only node %s has this value of %s, until it restarts",
+			 s->shared->conf->name, (const char *)unscoped(name).p);
+		warnings_add(&s->warnings, WARNING_WARNING, 1105, slice_str(why.text));
+	}
+	return rc;
+}
+
+/* Ends the statement. */
+static void assign_all(struct mysql_session *s, const struct sql_result *r, bool stored)
+{
+	struct run *run = &s->run;
+	const char *name = (const char *)run->d.names.data;
+	struct rd values = r->values;
+	bool autocommit = s->variables.autocommit;
+	struct err e;
+	int rc = 0;
+
+	for (uint32_t i = 0; i < run->d.names_n && i < r->columns_n && r->rows_n && !rc; i++) {
+		struct value v = value_get(&values);
+		if (name[0] == '@' && name[1] != '@')
+			rc = variables_assign(&s->variables, slice_str(name + 1), &v,
+					      type_of(&run->d, i), &e);
+		else if (is_last_id(name) && v.type == VALUE_INT)
+			s->last_id = (uint64_t)v.i;
+		else if (is_for_cluster(s, name))
+			rc = set_for_cluster(s, name, v, stored, &e);
+		else if (!set_next(s, name, &v))
+			rc = set_system(s, name, v, &e);
+		name += strlen(name) + 1;
+	}
+	s->client->variables_changed(s);
+	track_names(s);
+	if (rc < 0)
+		query_fail_err(s, &e);
+	else if (!autocommit && s->in_transaction && s->variables.autocommit)
+		transaction_end(s, SQL_STEP_COMMIT);
+	else
+		query_succeed(s, run->purpose != FOR_SET ? r->rows_n : 0, 0);
+}
+
+static bool has_persist(const struct plan *d)
+{
+	const char *name = (const char *)d->names.data;
+
+	for (uint32_t i = 0; i < d->names_n; i++, name += strlen(name) + 1)
+		if (is_persist(name))
+			return true;
+	return false;
+}
+
+/* During an upgrade, SET GLOBAL keeps working as it does on the older nodes. */
+static void after_store(struct mysql_session *s, const struct err *failure)
+{
+	struct sql_result r = {.kind = SQL_ROWS,
+			       .rows_n = 1,
+			       .columns_n = s->run.d.names_n,
+			       .values = rd_of(s->run.persist.values)};
+
+	if (!failure || (!has_persist(&s->run.d) &&
+			 !local_feature_on(s->shared->service, FEATURE_GLOBAL_VARIABLES)))
+		assign_all(s, &r, !failure);
+	else
+		query_fail_err(s, failure);
+}
+
+/* The other assignments wait for the cluster's, so that a statement that fails changes nothing. */
+static void store(struct mysql_session *s, const struct sql_result *r, const json_t *changes)
+{
+	struct slice values = slice_of(r->values.p, rd_left(&r->values));
+
+	s->run.persist.values = ast_keep(&s->run.d.memory, values);
+	if (s->run.persist.values.n == values.n)
+		persist_store(s, changes, after_store);
+	else
+		query_fail(s, ERR_NOMEM, "out of memory");
+}
+
 void answer_set(struct mysql_session *s, const struct sql_result *r)
 {
 	struct run *run = &s->run;
 	bool into = run->purpose != FOR_SET; /* SELECT … INTO */
 	const char *name = (const char *)run->d.names.data;
 	struct rd values = r->values;
-	bool autocommit = s->variables.autocommit;
 	struct err e;
 
 	if (run->d.evaluates) {
@@ -258,23 +389,14 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 		event_statement_switch(s, value_get(&values));
 		return;
 	}
-	for (uint32_t i = 0; i < run->d.names_n && i < r->columns_n && r->rows_n && !rc; i++) {
-		struct value v = value_get(&values);
-		if (name[0] == '@' && name[1] != '@')
-			rc = variables_assign(&s->variables, slice_str(name + 1), &v,
-					      type_of(&run->d, i), &e);
-		else if (is_last_id(name) && v.type == VALUE_INT)
-			s->last_id = (uint64_t)v.i;
-		else if (!set_next(s, name, &v))
-			rc = set_system(s, name, v, &e);
-		name += strlen(name) + 1;
-	}
-	s->client->variables_changed(s);
-	track_names(s);
-	if (rc < 0)
+	json_t *changes = NULL;
+	if (!rc)
+		rc = collect_changes(s, r, &changes, &e);
+	if (rc)
 		query_fail_err(s, &e);
-	else if (!autocommit && s->in_transaction && s->variables.autocommit)
-		transaction_end(s, SQL_STEP_COMMIT);
+	else if (json_object_size(changes))
+		store(s, r, changes);
 	else
-		query_succeed(s, into ? r->rows_n : 0, 0);
+		assign_all(s, r, false);
+	json_decref(changes);
 }

@@ -399,6 +399,9 @@ static void run_tree(struct mysql_session *s)
 	case AST_EVENT:
 		event_statement_states(s);
 		break;
+	case AST_OTHER:
+		persist_reset(s, x);
+		break;
 	case AST_SHOW:
 		show_warnings(s, x);
 		break;

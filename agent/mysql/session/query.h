@@ -11,6 +11,7 @@
 
 #include "agent/mysql/budget.h"
 #include "agent/mysql/session/calls.h"
+#include "agent/mysql/session/persist.h"
 #include "agent/mysql/session/query_timing.h"
 #include "agent/planner/plan.h"
 #include "agent/planner/routine/results.h"
@@ -83,6 +84,7 @@ struct run {
 	bool again;   /* there is another statement to run */
 	bool repeats; /* it is the same one, rerun with a call's result: */
 	struct call call;
+	struct persist persist;
 	struct value answers[CALLS_MAX];
 	uint32_t answers_n;
 	struct results results;

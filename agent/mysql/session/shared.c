@@ -1,9 +1,12 @@
 #include "agent/mysql/session/shared.h"
 
 #include "agent/mysql/session/session.h"
+#include "agent/planner/context/persisted.h"
+#include "agent/request/admin/variable_rows.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "common/clock.h"
+#include "common/log.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -152,6 +155,29 @@ void shared_follow_globals(struct shared_loop *l)
 	l->globals_version = version;
 }
 
+void shared_follow_cluster(struct shared_loop *l)
+{
+	struct shared *s = l->shared;
+	uint64_t changes = variable_rows_changes(s->service);
+	struct err e;
+
+	if (changes != s->persisted_changes) {
+		pthread_mutex_lock(&s->lock);
+		json_t *state = variable_rows_state(s->service);
+		if (state) {
+			variables_follow(&s->globals, l->globals.defaults);
+			if (persisted_follow(&s->globals, s->persisted, state, &e))
+				log_warn("mysql", "ignoring a value of SET PERSIST: %s", e.text);
+			json_decref(s->persisted);
+			s->persisted = state;
+			s->globals_version++;
+			s->persisted_changes = changes;
+		}
+		pthread_mutex_unlock(&s->lock);
+	}
+	shared_follow_globals(l);
+}
+
 int shared_set_global(struct shared_loop *l, struct slice name, const struct value *value,
 		      struct err *e)
 {
@@ -160,6 +186,8 @@ int shared_set_global(struct shared_loop *l, struct slice name, const struct val
 	pthread_mutex_lock(&s->lock);
 	variables_follow(&s->globals, l->globals.defaults);
 	int rc = variables_set(&s->globals, name, value, e);
+	if (rc == 0 && value->type == VALUE_NULL)
+		rc = persisted_restore(&s->globals, s->persisted, name, e);
 	s->globals_version++;
 	pthread_mutex_unlock(&s->lock);
 	shared_follow_globals(l);

@@ -18,6 +18,8 @@
 #include "agent/planner/context/defaults.h"
 #include "common/config/conf.h"
 
+#include <jansson.h>
+
 /* Cumulative; any thread may use them. */
 struct loop_counters {
 	_Atomic uint64_t questions, received_bytes, sent_bytes;
@@ -63,9 +65,11 @@ struct shared {
 	struct temporary_cleanup cleanup;
 
 	_Atomic uint64_t changes_version, globals_version;
-	pthread_mutex_t lock; /* guards the rest */
+	_Atomic uint64_t persisted_changes; /* variable_rows_changes() of `persisted` */
+	pthread_mutex_t lock;		    /* guards the rest */
 	struct schema_changes changes;
-	struct variables globals; /* of SET GLOBAL */
+	struct variables globals; /* the cluster's values, and those of later SET GLOBALs here */
+	json_t *persisted;	  /* the variable_rows_state() that they include */
 };
 
 /* *s and *l must be all zero. Add all loops before any of them runs. */
@@ -94,7 +98,11 @@ bool shared_leave(struct shared *s, uint64_t now_ms);
 
 /* Brings l->globals up to date. Without memory they stay as they are until the next call. */
 void shared_follow_globals(struct shared_loop *l);
-/* SET GLOBAL; fails as variables_set(). */
+/* The same, after applying any changes of the values that the cluster stores. l->globals must have
+ * the node's defaults. */
+void shared_follow_cluster(struct shared_loop *l);
+/* SET GLOBAL on this node only, of a name without @@ and scope. DEFAULT is the cluster's value, if
+ * it has one. Fails as variables_set(). */
 int shared_set_global(struct shared_loop *l, struct slice name, const struct value *value,
 		      struct err *e);
 /* The name of the i-th namespace; NULL after the last. Count i up from 0. */

@@ -424,6 +424,15 @@ static void forget(struct variables *v, const char *name)
 	}
 }
 
+void variables_unset(struct variables *v, const char *name)
+{
+	forget(v, name);
+	forget(v, alias_of(name));
+	if (strcmp(name, "collation_connection") == 0)
+		v->named_collation = 0;
+	settle(v);
+}
+
 /* SET name = DEFAULT: the global value if one was set, else the node's default. */
 static int reset(struct variables *v, const char *name, struct err *e)
 {
@@ -431,9 +440,7 @@ static int reset(struct variables *v, const char *name, struct err *e)
 
 	if (global)
 		return take(v, name, buf_slice(&global->text), e);
-	forget(v, name);
-	forget(v, alias_of(name));
-	settle(v);
+	variables_unset(v, name);
 	return 0;
 }
 
@@ -497,6 +504,15 @@ bool variables_replace(struct variables *v, const struct variables *values)
 	return variables_copy(v, &from, &ignored) == 0;
 }
 
+/* For a connection's character sets, NULL can mean something else than DEFAULT. */
+static bool is_reset_by_null(const struct variables *v, const struct setting *s)
+{
+	if (s->kind == SETTING_ZONE || s->kind == SETTING_TEXT || strstr(s->name, "_server"))
+		return v->global && find(v->global, s->name);
+	return s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD ||
+	       s->kind == SETTING_MODES || s->kind == SETTING_REAL;
+}
+
 int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e)
 {
 	char plain[VARIABLE_NAME_MAX] = "";
@@ -511,9 +527,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 	if (s && v->global && is_global(name))
 		return my_refuse(e, 1193, "HY000", "Unknown system variable; use SET GLOBAL %s",
 				 plain);
-	if (s && value->type == VALUE_NULL &&
-	    (s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD ||
-	     s->kind == SETTING_MODES || s->kind == SETTING_REAL))
+	if (s && value->type == VALUE_NULL && is_reset_by_null(v, s))
 		return reset(v, plain, e);
 	if (s && value->type == VALUE_NULL && s->kind == SETTING_COLLATION)
 		return take(v, plain, slice_str(defaults_of(v, s)), e);

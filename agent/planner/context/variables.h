@@ -120,6 +120,8 @@ bool variables_on(const struct variables *v, const char *name);
 /* ERR_NOT_FOUND: no such system variable; ERR_REFUSED: it cannot be set, or not so; ERR_LIMIT. The
  * texts are MySQL's errors. NULL sets a system variable to its default (settings.h). */
 int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e);
+/* Returns a system variable to the node's default, as if it had never been set. */
+void variables_unset(struct variables *v, const char *name);
 /* Of literals, and of databases that have no stored collation. */
 uint16_t variables_default_collation(const struct variables *v);
 /* The collation that a character set implies; NULL: there is no such set. */

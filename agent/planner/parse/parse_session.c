@@ -242,6 +242,26 @@ struct ast *parse_deallocate(struct parser *p)
 	return parse_end(p, &b);
 }
 
+/* RESET PERSIST [[IF EXISTS] name] */
+static struct ast *reset_persist(struct parser *p)
+{
+	struct builder b = parse_begin(p, AST_OTHER);
+
+	b.node->word = W_RESET;
+	parse_take(p);
+	parse_add(p, &b, parse_word(p, AST_UNIT));
+	if (parse_take_if(p, W_IF)) {
+		parse_expect(p, W_EXISTS);
+		b.node->flags = AST_F_IF_EXISTS;
+	}
+	if (b.node->flags || (p->tok.word != S_SEMICOLON && p->tok.word != S_END)) {
+		b.node->text = parse_name(p);
+		if (!b.node->text.n) /* `` must not mean all */
+			parse_wrong(p);
+	}
+	return parse_end(p, &b);
+}
+
 struct ast *parse_session(struct parser *p)
 {
 	switch (p->tok.word) {
@@ -287,10 +307,11 @@ struct ast *parse_session(struct parser *p)
 		return parse_deallocate(p);
 	case W_CALL:
 		return parse_invoke(p);
+	case W_RESET:
+		return parse_peek(p) == W_PERSIST ? reset_persist(p) : parse_other(p);
 	case W_HANDLER:
 	case W_GRANT:
 	case W_REVOKE:
-	case W_RESET:
 	case W_PURGE:
 	case W_INSTALL:
 	case W_UNINSTALL:

@@ -7,6 +7,7 @@
 #include "agent/request/admin/grants.h"
 #include "agent/request/admin/lock_rows.h"
 #include "agent/request/admin/snapshot_copies.h"
+#include "agent/request/admin/variable_rows.h"
 #include "agent/request/base/placement.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
@@ -473,6 +474,9 @@ void command_work(struct job *take_job, system_read *read, void *reader)
 		break;
 	case COMMAND_CLUSTER_EVENT:
 		event_rows_work(take_job);
+		break;
+	case COMMAND_CLUSTER_VARIABLES:
+		variable_rows_work(take_job);
 		break;
 	case COMMAND_SHOW_GRANTS:
 		show_grants(take_job);

@@ -1,6 +1,7 @@
 #include "agent/request/admin/config.h"
 
 #include "agent/members/settings.h"
+#include "agent/request/admin/variable_rows.h"
 #include "agent/request/base/events.h"
 #include "agent/request/base/service.h"
 
@@ -8,7 +9,7 @@
 #include <stdlib.h>
 
 #define TIMEOUT_MS 10000
-#define BYTES_MAX 16384
+#define BYTES_MAX 65536
 
 /* Fails the request if the values have changed. */
 #define GUARD "SELECT precondition_failed() WHERE (" SETTINGS_SELECT ") <> ?1"
@@ -80,6 +81,31 @@ static bool add_statement(struct job *job, const char *sql, const json_t *values
 	return true;
 }
 
+/* Follows the statements that store the other settings, which leave the variables as they were. */
+static int add_variables(struct job *job, json_t *changes, struct err *e)
+{
+	struct features *features = job->service->features;
+	json_t *variables = json_object(), *value;
+	const char *name;
+	int rc = 0;
+
+	json_object_foreach(changes, name, value)
+	{
+		if (conf_setting_variable(name) &&
+		    json_object_set(variables, conf_setting_variable(name), value))
+			rc = err_set(e, ERR_NOMEM, "no memory for the request");
+	}
+	if (rc == 0 && json_object_size(variables))
+		rc = features_on(features, FEATURE_GLOBAL_VARIABLES)
+			     ? variable_rows_add(job, variables, e)
+			     : features_missing(features, FEATURE_GLOBAL_VARIABLES,
+						VARIABLE_ROWS_WHAT, e);
+	json_decref(variables);
+	if (rc == ERR_REFUSED)
+		rc = e->code = ERR_INVALID;
+	return rc;
+}
+
 static int prepare(struct job *job, json_t *values, json_t *changes, struct err *e)
 {
 	static const char *const disk_settings[] = {"store.auto_repair", "store.scrub_mb",
@@ -109,7 +135,7 @@ static int prepare(struct job *job, json_t *values, json_t *changes, struct err 
 	job_add(job, "DELETE " SETTINGS_ROWS, NULL);
 	if (!ok || !add_statement(job, INSERT, values))
 		return err_set(e, ERR_NOMEM, "no memory for the request");
-	return 0;
+	return add_variables(job, changes, e);
 }
 
 void config_call(struct service *svc, struct rpc_call *take_call)

@@ -1,6 +1,7 @@
 #include "agent/request/admin/job_events.h"
 
 #include "agent/members/roles.h"
+#include "agent/request/admin/variable_rows.h"
 #include "agent/request/base/events.h"
 #include "agent/request/base/placement.h"
 #include "agent/request/base/service.h"
@@ -95,6 +96,9 @@ static void put_sql(const struct job *job, struct slice body, struct buf *text)
 		put_transfer(job, text);
 	else if (c && (c->verb == COMMAND_CLUSTER_SET || c->verb == COMMAND_CLUSTER_PIN))
 		placement_describe(c, text);
+	else if (c && c->verb == COMMAND_CLUSTER_VARIABLES &&
+		 (changed || c->variables == VARIABLES_SET))
+		variable_rows_describe(job, text);
 	else if (c && c->verb == COMMAND_KILL)
 		buf_printf(text, "ended session %llu", (unsigned long long)c->session);
 	else if (c && c->verb == COMMAND_CLUSTER_KILL)
