@@ -32,6 +32,8 @@
 
 static const struct flag import_flags[] = {
 	STEP_FLAGS,
+	{"settings", 0, FLAG_BOOL, NULL, NULL,
+	 "take over sql_mode, time zone, isolation level and character set"},
 	{"timeout", 't', FLAG_DURATION, "TIME", "60s",
 	 "how long a cutover waits for the source to stop"},
 	{"quiet-time", 0, FLAG_DURATION, "TIME", "2s",
@@ -159,6 +161,7 @@ static int migrate(struct cli *cli, bool exports)
 		.target = exports ? &server : &cluster,
 		.follows = cli_flag(cli, "follow"),
 		.copies_users = cli_flag(cli, "users"),
+		.copies_settings = !exports && cli_flag(cli, "settings"),
 		.progress = &progress,
 	};
 	struct move_options o;

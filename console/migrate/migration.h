@@ -40,7 +40,7 @@ struct migration {
 	const struct side *source, *target;
 	const char *databases[MIGRATION_DATABASES_MAX];
 	size_t databases_n;
-	bool follows, copies_users;
+	bool follows, copies_users, copies_settings;
 	struct position
 		skipped; /* before a schema change that the operator has made; or all zero */
 	char token[MIGRATION_TOKEN_SIZE]; /* under which this process may write: claim.h */

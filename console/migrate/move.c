@@ -138,10 +138,9 @@ static int connect_both(struct move *v, struct err *e)
 	if (rc && v->o->cuts_over && v->o->forces &&
 	    move_count(v, MIGRATION_COPIED) + move_count(v, MIGRATION_CUT_OVER) ==
 		    v->m.databases_n) {
-		if (v->o->restarts || v->o->verifies || v->m.copies_users)
-			return err_wrap(
-				e,
-				"--restart, --verify and --users need the source; leave them out");
+		if (v->o->restarts || v->o->verifies || v->m.copies_users || v->m.copies_settings)
+			return err_wrap(e, "--restart, --verify, --users and --settings need the "
+					   "source; leave them out");
 		move_warn(v, "going on without the source, whose last writes may be missing: %s",
 			  e->text);
 		remote_close(&v->source);
@@ -223,6 +222,8 @@ static int attempt(struct move *v, struct err *e)
 	    (v->source.link.connection && move_start(v, e)))
 		return e->code;
 	if (v->m.copies_users && !v->has_accounts && copy_accounts(v, e))
+		return e->code;
+	if (v->m.copies_settings && !v->has_settings && move_take_settings(v, e))
 		return e->code;
 	if (move_count(v, MIGRATION_CUT_OVER) == v->m.databases_n)
 		return move_after_cutover(v, e);

@@ -28,7 +28,7 @@ struct move {
 	uint64_t report_ms, retain_ms;
 
 	/* These last for the run. */
-	bool connected, has_checked_flags, copied, has_accounts, verified, differs;
+	bool connected, has_checked_flags, copied, has_accounts, has_settings, verified, differs;
 	uint64_t frozen; /* a bit for each database that an unfinished cutover has made read-only */
 	uint64_t transactions, rows, changed_ms;
 };
@@ -66,6 +66,11 @@ int move_check(struct move *v, struct err *e);
 /* Copies what is missing, or takes over what was cut over from the target. Afterwards no database
  * is before MIGRATION_COPIED, unless the run only verifies databases that were loaded otherwise. */
 int move_start(struct move *v, struct err *e);
+
+/* move_settings.c */
+
+/* ERR_REFUSED: the cluster has taken only some; a warning has named each of the others. */
+int move_take_settings(struct move *v, struct err *e);
 
 /* move_follow.c */
 

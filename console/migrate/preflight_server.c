@@ -252,12 +252,17 @@ static const char *zone_name(const char *zone, const char *of_system)
 	return strcmp(zone, "+00:00") == 0 ? "UTC" : zone;
 }
 
-static void compare_default(struct preflight *p, const char *name, const char *on_server,
-			    const char *in_cluster)
+static void compare_default(struct preflight *p, enum finding_severity severity, const char *name,
+			    const char *on_server, const char *in_cluster)
 {
+	const char *advice =
+		migration_exports(p->m) ? "if applications depend on it, set it on the server"
+		: p->m->copies_settings
+			? "--settings takes it over, for all databases of the cluster"
+			: "add --settings to take it over, for all databases of the cluster";
+
 	if (strcmp(on_server, in_cluster) != 0)
-		preflight_add(p, FINDING_WARNING,
-			      "if applications depend on it, have them set it when they connect",
+		preflight_add(p, p->m->copies_settings ? FINDING_NOTE : severity, advice,
 			      "%s is '%s', but '%s' in the cluster", name, on_server, in_cluster);
 }
 
@@ -269,13 +274,27 @@ static int check_defaults(struct preflight *p, struct err *e)
 
 	if (remote_query(&p->cluster, &ours, e,
 			 "SELECT @@global.sql_mode, @@global.transaction_isolation, "
-			 "@@global.time_zone, @@system_time_zone"))
+			 "@@global.time_zone, @@system_time_zone, @@global.collation_server"))
 		return e->code;
-	compare_default(p, "sql_mode", variable(p, "sql_mode"), remote_text(&ours, 0, 0));
-	compare_default(p, isolation, variable(p, isolation), remote_text(&ours, 0, 1));
-	compare_default(p, "time_zone",
+	compare_default(p, FINDING_WARNING, "sql_mode", variable(p, "sql_mode"),
+			remote_text(&ours, 0, 0));
+	compare_default(p, FINDING_WARNING, isolation, variable(p, isolation),
+			remote_text(&ours, 0, 1));
+	compare_default(p, FINDING_WARNING, "time_zone",
 			zone_name(variable(p, "time_zone"), variable(p, "system_time_zone")),
 			zone_name(remote_text(&ours, 0, 2), remote_text(&ours, 0, 3)));
+	/* Only new databases get it. */
+	compare_default(p, FINDING_NOTE, "collation_server", variable(p, "collation_server"),
+			remote_text(&ours, 0, 4));
+	if (p->m->copies_settings && is(p, "time_zone", "SYSTEM") &&
+	    !is(p, "system_time_zone", "UTC"))
+		preflight_add(
+			p, FINDING_ERROR,
+			"run SET GLOBAL time_zone on the server with the zone's name, or leave out "
+			"--settings and use 'drover config set mysql.time_zone=NAME'",
+			"--settings cannot take over time_zone, since SYSTEM and %s do not "
+			"identify a zone",
+			variable(p, "system_time_zone"));
 	remote_rows_done(&ours);
 	if (!is(p, "auto_increment_increment", "1"))
 		preflight_add(p, FINDING_WARNING,

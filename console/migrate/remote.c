@@ -35,7 +35,8 @@ static int set_session(struct remote *r, struct err *e)
 			"/*!80030 , show_gipk_in_create_table_and_information_schema = 1 */",
 		[FLAVOR_MARIADB] = "idle_transaction_timeout = 0, "
 				   "idle_readonly_transaction_timeout = 0, max_statement_time = 0",
-		[FLAVOR_DROVER] = "drover_read_consistency = 'linearizable'",
+		[FLAVOR_DROVER] = "drover_read_consistency = 'linearizable', max_execution_time = "
+				  "0, max_statement_time = 0",
 	};
 
 	if (maria.server_option(r->link.connection, MARIA_MULTI_STATEMENTS)) {
