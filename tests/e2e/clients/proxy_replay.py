@@ -151,10 +151,11 @@ def prevented():
               "a named lock": "SELECT GET_LOCK('{0}', 0), RELEASE_LOCK('{0}')",
               "a temporary table": "CREATE TEMPORARY TABLE mine (a INT); DROP TEMPORARY TABLE mine",
               "an earlier COMMIT in its first command": "COMMIT; BEGIN; DELETE FROM {}",
+              "SET GLOBAL": "SET GLOBAL wait_timeout = 20000",
               "a statement of 5 MiB": "DO '" + "x" * (5 << 20) + "'",
               "drover_transaction_replay = OFF": "SET drover_transaction_replay = OFF"}
     tables = [table() for _ in causes]
-    sessions = [connect("BEGIN", f"UPDATE {t} SET v = 5", sql.format(t))
+    sessions = [connect("BEGIN", f"UPDATE {t} SET v = 5", sql.format(t), user="boss")
                 for t, sql in zip(tables, causes.values())]
     yield
     for cause, s, t in zip(causes, sessions, tables):
@@ -207,7 +208,7 @@ def killed_node():
     run(("kill", "n1", "--yes"), levels, generated_values, session_state, locks, readers, chained, different,
         prevented)
     check("the metrics count replays, and failures by cause", replays(METRICS),
-          {"": 10, "different": 4, "unrepeatable": 4, "too_large": 1, "turned_off": 1, "interrupted": 0})
+          {"": 10, "different": 4, "unrepeatable": 5, "too_large": 1, "turned_off": 1, "interrupted": 0})
 
 
 def new_leader():
