@@ -59,7 +59,7 @@ bool replayable_refuses_request(struct mysql_session *s)
  * ids as a byte string. */
 static void put_current(struct replayable *r)
 {
-	struct generated *g = &r->current;
+	struct statement_values *g = &r->current;
 
 	if (g->pass && !r->replaying) {
 		wire_varint(&r->values, g->pass);
@@ -76,7 +76,7 @@ static void put_current(struct replayable *r)
 /* false: the first run had no such statement. */
 static bool get_current(struct replayable *r, uint64_t pass)
 {
-	struct generated *g = &r->current;
+	struct statement_values *g = &r->current;
 	struct rd rd = rd_of(slice_from(buf_slice(&r->values), r->values_at));
 
 	while (rd_left(&rd)) {
@@ -118,7 +118,7 @@ static bool has_values(const struct mysql_session *s)
 void replayable_fill(struct mysql_session *s, struct sql_request *head)
 {
 	struct replayable *r = &s->failover->replayable;
-	struct generated *g = &r->current;
+	struct statement_values *g = &r->current;
 
 	if (!has_values(s))
 		return;
@@ -140,7 +140,7 @@ void replayable_fill(struct mysql_session *s, struct sql_request *head)
 
 static void take_ids(struct replayable *r, const struct sql_answer *a)
 {
-	struct generated *g = &r->current;
+	struct statement_values *g = &r->current;
 
 	g->spent = !a->status;
 	if (r->replaying) {

@@ -29,7 +29,7 @@
 struct mysql_session;
 
 /* What is generated for one statement. */
-struct generated {
+struct statement_values {
 	uint64_t pass; /* run.passes; 0: there is no statement */
 	uint64_t time_us, seed;
 	struct buf ids; /* sql_answer.ids */
@@ -48,7 +48,7 @@ struct replayable {
 	bool acted;	  /* it may have had an effect that a replay must not repeat */
 	bool durable;	  /* that effect may be a committed write */
 	bool interrupted; /* a node's failure or a change of leader has ended its transaction */
-	struct generated current;
+	struct statement_values current;
 	struct buf values; /* of its earlier statements; in a replay, of all */
 	size_t values_at;  /* in a replay: what has been used */
 
