@@ -2,15 +2,14 @@
 
 #include "common/log.h"
 #include "common/thread.h"
-#include "common/tls/cert_key.h"
 #include "common/tls/former.h"
+#include "common/tls/server.h"
 
 #include <errno.h>
 #include <mbedtls/net_sockets.h>
 #include <mbedtls/ssl.h>
 #include <pthread.h>
 #include <sodium.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,18 +19,7 @@
 
 #define READ_BYTES 17408 /* a complete TLS record with its frame */
 #define FILES 5
-#define SELF_SIGNED_S (UINT64_C(3650) * 86400)
 #define FAILURES_TOLD 3 /* failures before a warning: key and certificate change one by one */
-
-struct credentials {
-	atomic_uint refs;
-	mbedtls_x509_crt chain;
-	mbedtls_pk_context key;
-	mbedtls_ssl_config config;
-	uint8_t print[SECURE_PRINT_BYTES];
-	bool certified;
-	uint64_t until_s; /* of mysql.crt */
-};
 
 struct secure_port {
 	const struct agent_conf *conf;
@@ -39,7 +27,7 @@ struct secure_port {
 		  [CONF_PATH_MAX + 16]; /* mysql.crt, mysql.key, the node's two, former.crt */
 	struct timespec stamps[FILES];
 	unsigned failures;
-	struct credentials *now;
+	struct tls_server *now;
 	pthread_mutex_t lock; /* guards `now`, and the queue, which has no session twice */
 	pthread_cond_t filled;
 	struct secure *first, **last;
@@ -47,7 +35,7 @@ struct secure_port {
 
 struct secure {
 	struct secure_port *port;
-	struct credentials *credentials;
+	struct tls_server *credentials;
 	mbedtls_ssl_context ssl;
 	int fd;
 	enum secure_state state;
@@ -64,109 +52,31 @@ struct secure {
 
 /* --- certificates --- */
 
-static void unref(struct credentials *c)
-{
-	if (!c || --c->refs > 0)
-		return;
-	mbedtls_ssl_config_free(&c->config);
-	mbedtls_pk_free(&c->key);
-	mbedtls_x509_crt_free(&c->chain);
-	free(c);
-}
-
-static int parse(struct credentials *c, const char *pem, const char *path, struct err *e)
-{
-	if (mbedtls_x509_crt_parse(&c->chain, (const unsigned char *)pem, strlen(pem) + 1) == 0)
-		return 0;
-	return err_set(e, ERR_INVALID, "%s contains no certificate", path);
-}
-
-/* Makes a self-signed certificate. */
-static int make_certificate(const struct agent_conf *conf, const uint8_t *secret,
-			    const uint8_t *key, char *ret_pem, struct err *e)
-{
-	struct cert_request r = {.kind = LINK_NODE,
-				 .for_s = SELF_SIGNED_S,
-				 .hosts = {conf->mysql, agent_conf_rpc(conf)}};
-
-	memcpy(r.name, conf->name, sizeof r.name);
-	memcpy(r.key, key, sizeof r.key);
-	int rc = cert_tls_key(secret, r.tls_key, e);
-	return rc ? rc : cert_issue(conf->cluster_id, secret, &r, ret_pem, e);
-}
-
-static int take_node_certificate(struct credentials *c, const struct agent_conf *conf,
+static int load_node_certificate(struct tls_server **ret_server, const struct agent_conf *conf,
 				 struct err *e)
 {
-	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
-	char pem[CERT_CHAIN_MAX];
-
 	const struct former_paths paths = former_paths_of(conf);
-	c->certified = conf_tls_on(&conf->tls);
-	int rc = key_load(paths.key, secret, key, e);
+	struct cert_request r = {.hosts = {conf->mysql, agent_conf_rpc(conf)}};
+	uint8_t secret[LINK_SECRET_BYTES];
+	int rc = key_load(paths.key, secret, r.key, e);
+
+	memcpy(r.name, conf->name, sizeof r.name);
 	if (rc == 0)
-		rc = c->certified ? cert_load(paths.cert, pem, e)
-				  : make_certificate(conf, secret, key, pem, e);
-	if (rc == 0)
-		rc = parse(c, pem, paths.cert, e);
-	if (rc == 0)
-		rc = cert_key_derive(secret, &c->key, e);
+		rc = conf_tls_on(&conf->tls)
+			     ? tls_server_load_issued(ret_server, paths.cert, secret, e)
+			     : tls_server_self_sign(ret_server, conf->cluster_id, secret, r, e);
 	sodium_memzero(secret, sizeof secret);
 	return rc;
 }
 
-static int take_own_certificate(struct credentials *c, const char *cert, const char *key,
-				struct err *e)
+static int load_certificate(struct tls_server **ret_server, const struct secure_port *p,
+			    struct err *e)
 {
-	char pem[CERT_CHAIN_MAX];
-	int rc = cert_load(cert, pem, e);
-
-	c->certified = true;
-	c->until_s = rc == 0 ? cert_until_s(pem) : 0;
-	if (rc == 0)
-		rc = parse(c, pem, cert, e);
-	if (rc == 0 && mbed_key_load(&c->key, key) != 0)
-		rc = err_set(e, ERR_INVALID, "%s contains no private key, or the key is encrypted",
-			     key);
-	return rc;
-}
-
-static int configure(struct credentials *c, struct err *e)
-{
-	int rv = mbed_configure(&c->config, MBEDTLS_SSL_IS_SERVER);
-
-	mbedtls_ssl_conf_authmode(&c->config, MBEDTLS_SSL_VERIFY_NONE);
-	if (rv == 0)
-		rv = mbedtls_ssl_conf_own_cert(&c->config, &c->chain, &c->key);
-	crypto_hash_sha256(c->print, c->chain.raw.p, c->chain.raw.len);
-	return rv ? err_set(e, ERR_NOMEM, "no memory for TLS") : 0;
-}
-
-static int credentials_new(struct credentials **ret_credentials, const struct secure_port *p,
-			   struct err *e)
-{
-	struct credentials *c = calloc(1, sizeof *c);
 	const char *cert = p->paths[0], *key = p->paths[1];
 
-	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory for certificates");
-	c->refs = 1;
-	mbedtls_x509_crt_init(&c->chain);
-	mbedtls_pk_init(&c->key);
-	mbedtls_ssl_config_init(&c->config);
-	int rc = access(cert, F_OK) == 0 && access(key, F_OK) == 0
-			 ? take_own_certificate(c, cert, key, e)
-			 : take_node_certificate(c, p->conf, e);
-	if (rc == 0 && !mbed_key_matches(&c->chain, &c->key))
-		rc = err_set(e, ERR_AUTH,
-			     "the certificate for MySQL clients does not match its key");
-	if (rc == 0)
-		rc = configure(c, e);
-	if (rc)
-		unref(c);
-	else
-		*ret_credentials = c;
-	return rc;
+	return access(cert, F_OK) == 0 && access(key, F_OK) == 0
+		       ? tls_server_load(ret_server, cert, key, e)
+		       : load_node_certificate(ret_server, p->conf, e);
 }
 
 static void stamp(const struct secure_port *p, struct timespec *ret_stamps)
@@ -195,17 +105,17 @@ uint64_t secure_port_until_s(const struct secure_port *p)
 void secure_port_look(struct secure_port *p)
 {
 	struct timespec stamps[FILES];
-	struct credentials *next;
+	struct tls_server *next;
 	struct err e;
 
 	stamp(p, stamps);
 	if (memcmp(stamps, p->stamps, sizeof stamps) == 0)
 		return;
-	if (credentials_new(&next, p, &e) == 0) {
+	if (load_certificate(&next, p, &e) == 0) {
 		memcpy(p->stamps, stamps, sizeof stamps);
 		p->failures = 0;
 		pthread_mutex_lock(&p->lock);
-		unref(p->now);
+		tls_server_unref(p->now);
 		p->now = next;
 		pthread_mutex_unlock(&p->lock);
 		log_info("mysql", "reloaded the TLS key and certificate");
@@ -216,28 +126,10 @@ void secure_port_look(struct secure_port *p)
 
 bool secure_port_certified(const struct secure_port *p)
 {
-	return p->now->certified;
+	return !p->now->self_signed;
 }
 
 /* --- handshakes --- */
-
-static const char *explain(int rv)
-{
-	switch (rv) {
-	case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
-		return "the client rejected the certificate or other TLS parameters";
-	case MBEDTLS_ERR_SSL_CONN_EOF:
-	case MBEDTLS_ERR_NET_CONN_RESET:
-	case MBEDTLS_ERR_NET_SEND_FAILED:
-		return "the client closed the connection; it may not trust the certificate";
-	case MBEDTLS_ERR_SSL_ALLOC_FAILED:
-		return "out of memory";
-	default:
-		return mbed_error_is_mismatch(rv)
-			       ? "the client has no TLS version or cipher in common with the server"
-			       : "invalid TLS handshake";
-	}
-}
 
 static void shake(struct secure *s)
 {
@@ -247,7 +139,7 @@ static void shake(struct secure *s)
 		s->state = SECURE_OPEN;
 	} else if (rv != MBEDTLS_ERR_SSL_WANT_READ && rv != MBEDTLS_ERR_SSL_WANT_WRITE) {
 		s->state = SECURE_FAILED;
-		s->why = explain(rv);
+		s->why = tls_server_explain(rv);
 	}
 }
 
@@ -301,7 +193,7 @@ int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf
 	snprintf(p->paths[3], sizeof p->paths[3], "%s", conf->secret);
 	snprintf(p->paths[4], sizeof p->paths[4], "%s/" FORMER_CERT, conf->dir);
 	stamp(p, p->stamps);
-	int rc = credentials_new(&p->now, p, e);
+	int rc = load_certificate(&p->now, p, e);
 	if (rc == 0)
 		rc = thread_spawn(&thread, "mysql-tls", run, p, e);
 	if (rc)
@@ -366,8 +258,7 @@ struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead)
 	s->port = p;
 	s->fd = fd;
 	pthread_mutex_lock(&p->lock);
-	s->credentials = p->now;
-	s->credentials->refs++;
+	s->credentials = tls_server_ref(p->now);
 	pthread_mutex_unlock(&p->lock);
 	buf_init(&s->raw, READ_BYTES + ahead.n);
 	buf_append(&s->raw, ahead.p, ahead.n);
@@ -385,7 +276,7 @@ void secure_free(struct secure *s)
 	if (!s)
 		return;
 	mbedtls_ssl_free(&s->ssl);
-	unref(s->credentials);
+	tls_server_unref(s->credentials);
 	buf_done(&s->raw);
 	free(s);
 }
@@ -447,6 +338,11 @@ void secure_rest(struct secure *s)
 const char *secure_cipher(const struct secure *s)
 {
 	return mbedtls_ssl_get_ciphersuite(&s->ssl);
+}
+
+const char *secure_cipher_name(uint32_t number)
+{
+	return mbedtls_ssl_get_ciphersuite_name((int)(number & UINT16_MAX));
 }
 
 const uint8_t *secure_print(const struct secure *s)

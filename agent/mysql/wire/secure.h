@@ -59,6 +59,7 @@ void secure_end(struct secure *s);
 void secure_rest(struct secure *s);
 
 const char *secure_cipher(const struct secure *s);
+const char *secure_cipher_name(uint32_t number); /* IANA's; the result is static */
 /* SHA-256 of the certificate that the client got. */
 const uint8_t *secure_print(const struct secure *s);
 
