@@ -53,6 +53,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_SECOND_PASSWORD] = 5,
 	[FEATURE_ID_RANGES] = 5,
 	[FEATURE_REPLAY] = 5,
+	[FEATURE_DEFAULT_CLIENTS] = 5,
 };
 
 struct features {

@@ -112,6 +112,8 @@ enum feature {
 	FEATURE_ID_RANGES,
 	/* A proxy may replay a transaction, with the values that were generated for it. */
 	FEATURE_REPLAY,
+	/* A proxy's session may have CLIENT_DEPRECATE_EOF, and nodes know of a proxy's TLS. */
+	FEATURE_DEFAULT_CLIENTS,
 	FEATURES_END
 };
 

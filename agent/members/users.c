@@ -300,6 +300,19 @@ bool users_match(struct users *u, const char *name, const char *address, char *r
 	return named;
 }
 
+bool users_any_needs_password(struct users *u)
+{
+	bool any = false;
+
+	pthread_mutex_lock(&u->lock);
+	for (size_t i = 0; i < u->now.rows_n && !any; i++) {
+		const struct login *who = &u->now.rows[i].login;
+		any = !who->has_native && strcasecmp(account_host(who->account), "localhost") != 0;
+	}
+	pthread_mutex_unlock(&u->lock);
+	return any;
+}
+
 bool users_login(struct users *u, struct slice name, struct login *ret_login)
 {
 	pthread_mutex_lock(&u->lock);

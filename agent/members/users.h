@@ -107,6 +107,8 @@ struct login {
 /* Chooses the account for a client that logs in with this name from this numeric address. If there
  * is none, ret_account is empty. Returns whether the name has an account for any host. */
 bool users_match(struct users *u, const char *name, const char *address, char *ret_account);
+/* Can some account for other hosts than localhost be checked only with the password itself? */
+bool users_any_needs_password(struct users *u);
 /* Finds the user of this name, if one with a password exists. */
 bool users_login(struct users *u, struct slice name, struct login *ret_login);
 /* Also checks the password. ERR_AUTH: no such user or a wrong password; the error does not say

@@ -244,8 +244,14 @@ static int check_proxy(struct parse *p, struct conf_proxy *proxy)
 	    (!conf_address_is_on(host->peer) || proxy->socket[0]))
 		return parse_error(p, "[proxy %s]: a container needs an address, and has no socket",
 				   host->name);
-	if (!conf_proxy_socket_is_plain(proxy))
+	if (host->control == CONF_CONTROL_CONTAINER && proxy->tls_cert[0])
+		return parse_error(p, "[proxy %s]: a container has no tls_cert", host->name);
+	if (!conf_proxy_path_is_plain(proxy->socket))
 		return parse_error(p, "[proxy %s]: socket must be " CONF_PROXY_PLAIN, host->name);
+	if (!conf_proxy_path_is_plain(proxy->tls_cert) || !conf_proxy_path_is_plain(proxy->tls_key))
+		return parse_error(
+			p, "[proxy %s]: tls_cert and tls_key must each be " CONF_PROXY_PLAIN,
+			host->name);
 	if (conf_proxy_check(proxy, &why))
 		return parse_error(p, "[proxy %s]: %s", host->name, why.text);
 	return 0;

@@ -42,9 +42,11 @@ enum conf_control {
 	CONF_CONTROL_CONTAINER, /* a container on this machine, by docker or podman */
 };
 
+enum conf_tls_use { CONF_TLS_AUTO, CONF_TLS_YES, CONF_TLS_NO };
+
 /* [tls], the same in both files: where the certificates are, beside the keys. */
 struct conf_tls {
-	enum { CONF_TLS_AUTO, CONF_TLS_YES, CONF_TLS_NO } use; /* auto: if there is a certificate */
+	enum conf_tls_use use; /* auto: if there is a certificate */
 	char ca[CONF_PATH_MAX];
 	char cert[CONF_PATH_MAX];
 	char ca_key[CONF_PATH_MAX]; /* if it exists, certificates can be issued */
@@ -82,7 +84,9 @@ struct conf_proxy {
 	char listen[CONF_ADDRESS_MAX];	/* "off" */
 	char metrics[CONF_ADDRESS_MAX]; /* "off" */
 	char socket[CONF_TEXT_MAX];	/* "": none */
-	bool insecure;			/* it may listen beyond loopback */
+	bool insecure;			/* clients on other hosts need no TLS */
+	enum conf_tls_use tls;		/* for clients */
+	char tls_cert[CONF_TEXT_MAX], tls_key[CONF_TEXT_MAX]; /* paths on its host; "": none */
 	uint32_t drain_ms;
 };
 

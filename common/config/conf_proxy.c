@@ -18,19 +18,28 @@ int conf_proxy_check(const struct conf_proxy *p, struct err *e)
 
 	if (!tcp && !p->socket[0])
 		return err_set(e, ERR_CONFIG, "listen and socket are both off; set one of them");
-	if (tcp && !p->insecure && !conf_address_is_loopback(p->listen))
+	if (!p->tls_cert[0] != !p->tls_key[0])
 		return err_set(e, ERR_CONFIG,
-			       "%s is reachable from other machines, and connections to a proxy "
-			       "are not encrypted; listen on 127.0.0.1, or use --insecure "
+			       "a certificate needs its key; give both --tls-cert and --tls-key "
+			       "('tls_cert' and 'tls_key'), or neither");
+	if (p->tls_cert[0] && p->tls == CONF_TLS_NO)
+		return err_set(
+			e, ERR_CONFIG,
+			"--tls no ('tls = no') contradicts the certificate; omit one of them");
+	if (tcp && !p->insecure && !p->tls_cert[0] && !conf_address_is_loopback(p->listen))
+		return err_set(e, ERR_CONFIG,
+			       "%s is reachable from other machines, whose clients could not "
+			       "verify this proxy; listen on 127.0.0.1, give it a certificate with "
+			       "--tls-cert and --tls-key, or use --insecure "
 			       "('insecure = yes') on a trusted network",
 			       p->listen);
 	return 0;
 }
 
-bool conf_proxy_socket_is_plain(const struct conf_proxy *p)
+bool conf_proxy_path_is_plain(const char *path)
 {
-	size_t n = strspn(p->socket,
-			  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/");
+	size_t n =
+		strspn(path, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/");
 
-	return !p->socket[n] && (n == 0 || p->socket[0] == '/');
+	return !path[n] && (n == 0 || path[0] == '/');
 }

@@ -10,10 +10,12 @@
 
 /* Ignores case, as for all user names. NULL: there is none. */
 const struct conf_proxy *conf_proxy_find(const struct cluster_conf *c, const char *name);
-/* ERR_CONFIG: it listens nowhere, or beyond loopback without `insecure`. */
+/* ERR_CONFIG: it listens nowhere, or beyond loopback with neither a certificate nor `insecure`, or
+ * its settings for TLS do not fit together. */
 int conf_proxy_check(const struct conf_proxy *p, struct err *e);
-/* A section's socket becomes part of a unit and a crontab. True if it has none. */
-bool conf_proxy_socket_is_plain(const struct conf_proxy *p);
+/* A section's paths are used on another host, and its socket in a unit and a crontab. True for "".
+ */
+bool conf_proxy_path_is_plain(const char *path);
 #define CONF_PROXY_PLAIN "an absolute path of letters, digits, '.', '_' and '-'"
 
 #endif

@@ -303,9 +303,22 @@ void packet_eof(struct packet_out *o, uint16_t status, uint16_t warnings)
 {
 	packet_begin(o);
 	wire_u8(o->b, 0xfe);
-	wire_u16(o->b, warnings);
-	wire_u16(o->b, status);
+	if (o->deprecates_eof) {
+		packet_put_lenenc(o->b, 0); /* affected rows */
+		packet_put_lenenc(o->b, 0); /* last id */
+		wire_u16(o->b, status);
+		wire_u16(o->b, warnings);
+	} else {
+		wire_u16(o->b, warnings);
+		wire_u16(o->b, status);
+	}
 	packet_end(o);
+}
+
+void packet_columns_end(struct packet_out *o, uint16_t status)
+{
+	if (!o->deprecates_eof)
+		packet_eof(o, status, 0);
 }
 
 void packet_error(struct packet_out *o, unsigned number, const char *state, const char *text)

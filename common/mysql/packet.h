@@ -41,6 +41,7 @@ enum packet_capability {
 	CAN_CONNECT_ATTRS = 1u << 20,
 	CAN_LENENC_AUTH = 1u << 21,
 	CAN_SESSION_TRACK = 1u << 23,
+	CAN_DEPRECATE_EOF = 1u << 24,
 };
 
 enum packet_status {
@@ -126,6 +127,7 @@ struct packet_out {
 	struct buf *b;
 	size_t start;
 	uint8_t number;
+	bool deprecates_eof; /* CAN_DEPRECATE_EOF was negotiated */
 };
 void packet_begin(struct packet_out *o);
 void packet_end(struct packet_out *o);
@@ -142,7 +144,11 @@ void packet_auth_switch(struct packet_out *o, const char *plugin, const uint8_t 
 /* `changes`: of the session (track.h); empty if there are none. */
 void packet_ok(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,
 	       uint16_t warnings, const char *info, struct slice changes);
+/* Ends a result or a response. With deprecates_eof it is an OK packet with the first byte of EOF.
+ */
 void packet_eof(struct packet_out *o, uint16_t status, uint16_t warnings);
+/* Follows a list of columns whose length the client knows. With deprecates_eof nothing does. */
+void packet_columns_end(struct packet_out *o, uint16_t status);
 void packet_error(struct packet_out *o, unsigned number, const char *state, const char *text);
 
 enum packet_column_flag {

@@ -64,6 +64,14 @@ enum relay_flag {
 	/* With RESUME: a node may have received a command after the last DONE. */
 	RELAY_REPEATS = 8,    /* it is sent again next */
 	RELAY_ABANDONED = 16, /* its client is told that the outcome is unknown */
+
+	/* With the DONE of a greeting: some account's clients send their password only over TLS. */
+	RELAY_OFFER_TLS = 32,
+	/* With PACKET: the client uses TLS. `connection` is IANA's number of the cipher, and in a
+	 * login `text` is the SHA-256 of the proxy's certificate. */
+	RELAY_ENCRYPTED = 32,
+	/* With RESUME: the client has got a step of a login from another node. */
+	RELAY_IN_LOGIN = 64,
 };
 
 /* After RELAY_MARK: u8 kind, u8 flags, u8 group, varint connection, byte strings text and

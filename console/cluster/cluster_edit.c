@@ -1,5 +1,6 @@
 #include "console/cluster/cluster_edit.h"
 
+#include "common/config/conf_proxy.h"
 #include "common/config/ini_edit.h"
 
 #include <ctype.h>
@@ -287,11 +288,17 @@ int cluster_edit_founders(const struct cluster_conf *c, const char *agent_ini, s
 	return rc;
 }
 
+static bool has_tls_settings(const struct conf_proxy *p)
+{
+	return p && (p->tls != CONF_TLS_AUTO || p->tls_cert[0]);
+}
+
 int cluster_edit_proxy(const struct cluster_conf *c, const struct conf_proxy *p, struct err *e)
 {
+	static const char *const uses[] = {"auto", "yes", "no"};
 	const struct conf_node *host = &p->host;
 	char section[LINK_NAME_MAX + 8], drain[16];
-	struct ini_setting settings[9] = {
+	struct ini_setting settings[12] = {
 		{"listen", p->listen},	 {"socket", p->socket[0] ? p->socket : "off"},
 		{"metrics", p->metrics}, {"insecure", p->insecure ? "yes" : "no"},
 		{"drain_ms", drain},
@@ -301,6 +308,13 @@ int cluster_edit_proxy(const struct cluster_conf *c, const struct conf_proxy *p,
 
 	snprintf(section, sizeof section, "proxy %s", host->name);
 	snprintf(drain, sizeof drain, "%u", p->drain_ms);
+	/* Release 0.4.0 can read the file as long as it lacks these keys. */
+	if (has_tls_settings(p) || has_tls_settings(conf_proxy_find(c, host->name))) {
+		settings[n++] = (struct ini_setting){"tls", uses[p->tls]};
+		settings[n++] =
+			(struct ini_setting){"tls_cert", p->tls_cert[0] ? p->tls_cert : "off"};
+		settings[n++] = (struct ini_setting){"tls_key", p->tls_key[0] ? p->tls_key : "off"};
+	}
 	if (host->control == CONF_CONTROL_SSH) {
 		settings[n++] = (struct ini_setting){"control", "ssh"};
 		settings[n++] = (struct ini_setting){"ssh", host->ssh};

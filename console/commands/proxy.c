@@ -13,6 +13,20 @@
 #include <unistd.h>
 
 #define SOCKET_BYTES_MAX 107
+#define TLS_PATH_BYTES_MAX ((int)(CONF_LINE_MAX - sizeof "tls_cert = "))
+
+static int take_path(const struct cli *cli, const char *flag, int bytes_max,
+		     char ret_path[CONF_TEXT_MAX], struct err *e)
+{
+	const char *path = cli_text(cli, flag);
+
+	if (path && (!path[0] || strlen(path) > (size_t)bytes_max))
+		return err_set(e, ERR_INVALID, "--%s must be a path of 1 to %d bytes", flag,
+			       bytes_max);
+	if (path)
+		snprintf(ret_path, CONF_TEXT_MAX, "%s", strcmp(path, "off") == 0 ? "" : path);
+	return 0;
+}
 
 static int take_address(const struct cli *cli, const char *flag, char *ret_address, struct err *e)
 {
@@ -32,17 +46,29 @@ static int take_addresses(const struct cli *cli, const char *name, struct conf_p
 	static const struct conf_proxy defaults = {
 		.listen = CONF_PROXY_LISTEN, .metrics = "off", .drain_ms = CONF_PROXY_DRAIN_MS};
 	const struct conf_proxy *known = conf_proxy_find(cli->conf, name);
-	const char *path = cli_text(cli, "socket");
 
 	*p = known ? *known : defaults;
-	if (path && (!path[0] || strlen(path) > SOCKET_BYTES_MAX))
-		return err_set(e, ERR_INVALID, "--socket must be a path of 1 to %d bytes",
-			       SOCKET_BYTES_MAX);
-	if (path)
-		snprintf(p->socket, sizeof p->socket, "%s", strcmp(path, "off") == 0 ? "" : path);
+	if (take_path(cli, "socket", SOCKET_BYTES_MAX, p->socket, e))
+		return e->code;
 	if (!known && p->socket[0])
 		strcpy(p->listen, "off");
 	return take_address(cli, "listen", p->listen, e);
+}
+
+static int take_tls(const struct cli *cli, struct conf_proxy *p, struct err *e)
+{
+	const char *mode = cli_text(cli, "tls");
+
+	if (strcmp(mode, "yes") == 0)
+		p->tls = CONF_TLS_YES;
+	else if (strcmp(mode, "no") == 0)
+		p->tls = CONF_TLS_NO;
+	else if (strcmp(mode, "auto") != 0)
+		return err_set(e, ERR_INVALID, "--tls must be auto, yes or no, not '%s'", mode);
+	else if (cli_given(cli, "tls"))
+		p->tls = CONF_TLS_AUTO;
+	int rc = take_path(cli, "tls-cert", TLS_PATH_BYTES_MAX, p->tls_cert, e);
+	return rc ? rc : take_path(cli, "tls-key", TLS_PATH_BYTES_MAX, p->tls_key, e);
 }
 
 int proxy_settings(const struct cli *cli, const char *name, struct conf_proxy *ret_proxy,
@@ -52,6 +78,8 @@ int proxy_settings(const struct cli *cli, const char *name, struct conf_proxy *r
 
 	if (rc == 0)
 		rc = take_address(cli, "metrics", ret_proxy->metrics, e);
+	if (rc == 0)
+		rc = take_tls(cli, ret_proxy, e);
 	if (rc)
 		return rc;
 	if (cli_duration_ms(cli, "drain") > CONF_PROXY_DRAIN_MS_MAX)

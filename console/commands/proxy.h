@@ -15,7 +15,12 @@
 	PROXY_ADDRESS_FLAGS, \
 	{"metrics", 0, FLAG_TEXT, "HOST:PORT", NULL, "address for metrics over HTTP, or off"}, \
 	{"insecure", 0, FLAG_BOOL, NULL, NULL, \
-	 "allow --listen beyond loopback, although clients cannot use TLS"}, \
+	 "accept clients from other hosts without TLS"}, \
+	{"tls", 0, FLAG_TEXT, "MODE", "auto", \
+	 "offer clients TLS: yes, no, or auto (with --tls-cert, or if an account needs it)"}, \
+	{"tls-cert", 0, FLAG_TEXT, "FILE", NULL, \
+	 "certificate for clients, on the proxy's host, or off (default: a self-signed one)"}, \
+	{"tls-key", 0, FLAG_TEXT, "FILE", NULL, "the key of --tls-cert, or off"}, \
 	{"drain", 0, FLAG_DURATION, "TIME", "30s", \
 	 "how long clients may stay when the proxy stops or is replaced"}
 /* clang-format on */

@@ -92,8 +92,15 @@ static int check_flags(const struct cli *cli, const struct conf_proxy *p, struct
 			       "drover cannot restart a proxy that it does not run");
 	if (p->host.control == CONF_CONTROL_CONTAINER && p->socket[0])
 		return err_set(e, ERR_INVALID, "a container cannot have a --socket; use --listen");
-	if (!conf_proxy_socket_is_plain(p))
+	if (p->host.control == CONF_CONTROL_CONTAINER && p->tls_cert[0])
+		return err_set(e, ERR_INVALID,
+			       "a container cannot have a --tls-cert; --tls yes gives it a "
+			       "self-signed one");
+	if (!conf_proxy_path_is_plain(p->socket))
 		return err_set(e, ERR_INVALID, "--socket must be " CONF_PROXY_PLAIN);
+	if (!conf_proxy_path_is_plain(p->tls_cert) || !conf_proxy_path_is_plain(p->tls_key))
+		return err_set(e, ERR_INVALID,
+			       "--tls-cert and --tls-key must each be " CONF_PROXY_PLAIN);
 	if (strlen(dir) > DIR_BYTES_MAX || dir[0] == ' ' || dir[strspn(dir, NAME_CHARACTERS "/~ ")])
 		return err_set(e, ERR_INVALID,
 			       "the directory %s must have at most %zu letters, digits, spaces, "
@@ -164,6 +171,15 @@ static void print_for_programs(const struct cli *cli, const struct conf_proxy *p
 		       p->socket);
 }
 
+static const char *describe_tls(const struct conf_proxy *p)
+{
+	if (p->tls_cert[0])
+		return "on";
+	if (p->tls == CONF_TLS_AUTO)
+		return "off, or self-signed while an imported account needs it";
+	return p->tls == CONF_TLS_YES ? "self-signed" : "off";
+}
+
 static void print_installed(const struct site_job *job)
 {
 	const struct conf_proxy *p = job->proxy;
@@ -184,8 +200,8 @@ static void print_installed(const struct site_job *job)
 		       conf_address_port(p->host.peer), p->host.network);
 	if (p->socket[0])
 		printf("Socket:   %s\n", p->socket);
-	printf("TLS:      off\n"
-	       "User:     one with a password ('drover user add NAME --role writer --password')\n");
+	printf("TLS:      %s\n", describe_tls(p));
+	printf("User:     one with a password ('drover user add NAME --role writer --password')\n");
 }
 
 static int run_install(struct cli *cli)

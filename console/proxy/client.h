@@ -1,6 +1,10 @@
 /* A client's connection to the proxy: its input as whole packets, within the limits of a node, and
  * the proxy's own errors.
  *
+ * The client's TLS ends here. Its request for TLS takes one packet number of the login, so the rest
+ * of the login is renumbered in both directions. The owner, and a node of any release, see the
+ * packets of a client without TLS.
+ *
  * Threads: the event loop.
  */
 #ifndef DROVER_CONSOLE_PROXY_CLIENT_H
@@ -8,8 +12,16 @@
 
 #include "console/proxy/decode.h"
 #include "console/proxy/endpoint.h"
+#include "console/proxy/offer.h"
 
 #define PROXY_READ_BYTES 65536
+
+enum client_stage {
+	CLIENT_RELAYED,	  /* packets pass unchanged */
+	CLIENT_OFFERED,	  /* its next packet may request TLS */
+	CLIENT_SHAKING,	  /* the TLS handshake */
+	CLIENT_TLS_LOGIN, /* up to the login's OK or error */
+};
 
 struct proxy_client {
 	struct endpoint endpoint;
@@ -19,12 +31,28 @@ struct proxy_client {
 	uint64_t begun_ms;  /* of an incomplete packet; 0: there is none */
 	uint64_t active_ms; /* when data last went either way; the owner sets it for output */
 	bool closing;	    /* it gets only what has been queued */
+
+	enum client_stage stage;
+	struct tls_server *certificate; /* that it was offered, or uses; or NULL */
+	uint16_t cipher;		/* 0: it uses no TLS */
+	bool needs_tls;
+	bool renumbered; /* the next packet has been */
+	bool ended;	 /* it has been told the end of TLS */
 };
 
 void proxy_client_init(struct proxy_client *c, int take_fd, uint64_t now_ms);
 void proxy_client_done(struct proxy_client *c);
+/* Adds the offer of TLS, if any, to the greeting that is about to be sent. `needed`: as for
+ * offer_take(). */
+void proxy_client_greet(struct proxy_client *c, struct offer *offer, bool needed,
+			struct buf *greeting);
+/* Sends a node's packets, and may change them. During a login they must be whole. */
+void proxy_client_send(struct proxy_client *c, struct buf *packets);
+/* Sets the fields for RELAY_ENCRYPTED in the message that announces this packet. */
+void proxy_client_describe_tls(const struct proxy_client *c, const struct whole_packet *p,
+			       struct relay_message *m);
 /* true: there is a packet, which stays the next one until it is consumed. If the input has ended
- * or breaks the limit, the client is `closing`. */
+ * or breaks the limit, or TLS fails or is lacking, the client is `closing`. */
 bool proxy_client_peek(struct proxy_client *c, size_t payload_max, uint64_t now_ms,
 		       struct whole_packet *ret_packet);
 void proxy_client_consume(struct proxy_client *c, const struct whole_packet *p);

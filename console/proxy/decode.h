@@ -8,6 +8,7 @@
 #include "common/proto/relay.h"
 
 #define DECODE_HEADER_BYTES 4
+#define DECODE_NUMBER_AT 3 /* in the header */
 
 struct whole_packet {
 	struct slice frames;  /* as received, with their headers */

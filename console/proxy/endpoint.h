@@ -11,7 +11,7 @@
 
 #include "common/buf.h"
 #include "common/err.h"
-#include "common/tls/mbed.h"
+#include "common/tls/server.h"
 
 #include <sys/types.h>
 
@@ -49,5 +49,16 @@ static inline bool endpoint_is_blocked(const struct endpoint *p)
  * the certificate; 0: call it again when there is input. ERR_UNREACHABLE, ERR_NOMEM. */
 int endpoint_shake(struct endpoint *p, struct err *e);
 const mbedtls_x509_crt *endpoint_certificate(const struct endpoint *p);
+
+/* Prepares a watched endpoint for a handshake as the server. `server` must outlive it. `ahead`:
+ * input that has been read already. Until the handshake is complete, output is discarded and input
+ * is not decrypted. ERR_PROTOCOL, ERR_NOMEM. */
+int endpoint_begin_accept(struct endpoint *p, const struct tls_server *server, struct slice ahead,
+			  struct err *e);
+/* Continues it. 1: it is complete; 0: call it again after the next event. The same errors. */
+int endpoint_accept(struct endpoint *p, struct err *e);
+uint16_t endpoint_cipher(const struct endpoint *p); /* IANA's number */
+/* Tells a peer with TLS that nothing more will be sent. */
+void endpoint_end_tls(struct endpoint *p);
 
 #endif

@@ -29,7 +29,22 @@ static void consume(struct backend *b, const struct whole_packet *p)
 	memmove(b->in.data, b->in.data + p->frames.n, b->in.len);
 }
 
-static bool from_node(struct passthrough *t, struct proxy_client *c, struct backend *b)
+static void pass_login_packet(struct passthrough *t, struct proxy_client *c,
+			      const struct whole_packet *p, struct nodes *nodes)
+{
+	struct buf packet;
+
+	buf_init(&packet, p->frames.n + 1);
+	buf_append(&packet, p->frames.p, p->frames.n);
+	if (!t->greeted)
+		proxy_client_greet(c, watch_offer(nodes->watch), false, &packet);
+	t->greeted = true;
+	proxy_client_send(c, &packet);
+	buf_done(&packet);
+}
+
+static bool from_node(struct passthrough *t, struct proxy_client *c, struct backend *b,
+		      struct nodes *nodes)
 {
 	uint8_t data[PROXY_READ_BYTES];
 	struct whole_packet p;
@@ -47,7 +62,7 @@ static bool from_node(struct passthrough *t, struct proxy_client *c, struct back
 		b->in.data[3] -= shift_of(b);
 	t->logged_in = p.payload.n && p.payload.p[0] == 0;
 	t->clients_turn = !slice_eq(p.payload, slice_str("\1\3")); /* an OK follows that */
-	endpoint_send(&c->endpoint, p.frames);
+	pass_login_packet(t, c, &p, nodes);
 	consume(b, &p);
 	return true;
 }
@@ -134,7 +149,7 @@ static bool from_client(struct passthrough *t, struct proxy_client *c, struct ba
 bool passthrough_step(struct passthrough *t, struct proxy_client *c, struct backend *b,
 		      struct nodes *nodes)
 {
-	bool responded = !endpoint_is_blocked(&c->endpoint) && from_node(t, c, b);
+	bool responded = !endpoint_is_blocked(&c->endpoint) && from_node(t, c, b, nodes);
 
 	if (responded)
 		c->active_ms = nodes->now_ms;

@@ -14,6 +14,7 @@
 
 /* All zero at first. */
 struct passthrough {
+	bool greeted;
 	bool introduced; /* the login packet has been passed on */
 	bool logged_in;
 	bool clients_turn; /* during the login, each side waits for the other */

@@ -8,6 +8,7 @@
 #include "common/version.h"
 #include "console/proxy/counters.h"
 #include "console/proxy/credentials.h"
+#include "console/proxy/offer.h"
 #include "console/proxy/poller.h"
 #include "console/proxy/saved_members.h"
 
@@ -45,6 +46,7 @@ struct peer {
 struct watch {
 	struct watch_options o;
 	struct credentials *credentials;
+	struct offer *offer;
 	int fd;
 	uint64_t started_ms;
 	char instance[17], host[HEALTH_TEXT_MAX];
@@ -432,6 +434,7 @@ static void *run_files(void *ctx)
 
 	for (;; usleep(1000 * WATCH_POLL_MS)) {
 		credentials_refresh(w->credentials);
+		offer_refresh(w->offer);
 		if (clock_mono_ms() < retry_ms)
 			continue;
 		int rc = save_members(w, &e);
@@ -525,6 +528,8 @@ static int init(struct watch *w, struct err *e)
 	w->view.mysql_connections = defaults->mysql_connections;
 	free(defaults);
 	int rc = credentials_open(&w->credentials, w->o.conf, e);
+	if (rc == 0)
+		rc = offer_open(&w->offer, w->o.conf->id, w->o.settings, e);
 	if (rc)
 		return rc;
 	pthread_mutex_init(&w->lock, NULL);
@@ -589,6 +594,11 @@ void watch_read(struct watch *w, struct watch_view *ret_view)
 void watch_secret(struct watch *w, uint8_t *ret_secret)
 {
 	credentials_secret(w->credentials, ret_secret);
+}
+
+struct offer *watch_offer(const struct watch *w)
+{
+	return w->offer;
 }
 
 uint64_t watch_certificate_until_s(const struct watch *w)

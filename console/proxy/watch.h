@@ -47,12 +47,14 @@ struct watch_view {
 	struct watch_node nodes[CONF_NODES_MAX];
 };
 
+struct offer;
 struct proxy_counters;
 struct watch;
 
 /* All of it must outlive the watch. */
 struct watch_options {
 	const struct cluster_conf *conf;
+	const struct conf_proxy *settings;
 	const char *members_path;
 	/* Reported to the nodes, for `drover status`. */
 	const char *listen;
@@ -67,6 +69,8 @@ int watch_fd(const struct watch *w);
 void watch_read(struct watch *w, struct watch_view *ret_view);
 /* The proxy's current secret key, of LINK_SECRET_BYTES. */
 void watch_secret(struct watch *w, uint8_t *ret_secret);
+/* The TLS for clients, whose files are watched too. */
+struct offer *watch_offer(const struct watch *w);
 /* When the proxy's certificate expires; 0: it has none. */
 uint64_t watch_certificate_until_s(const struct watch *w);
 /* Call it before the process ends, or `drover status` will show the proxy as silent. It waits a

@@ -41,6 +41,7 @@ void conn_begin_login(struct mysql_conn *c)
 	struct mysql_session *s = &c->session;
 
 	c->phase = PHASE_LOGIN;
+	c->repeats_login = false;
 	s->since_ms = c->login_since_ms = clock_mono_ms();
 	s->listed = session_open(local_sessions(c->server->o.service), "mysql", s->host,
 				 c->proxied ? end_proxied : end_connection, c);

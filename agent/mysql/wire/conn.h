@@ -28,6 +28,13 @@ enum phase {
 	PHASE_SPARE, /* a proxy's connection without a session */
 };
 
+/* The TLS between a client and its proxy, as the proxy reports it. All zero: there is none. */
+struct proxy_tls {
+	uint32_t cipher; /* IANA's number */
+	bool has_print;
+	uint8_t print[SECURE_PRINT_BYTES]; /* of the proxy's certificate */
+};
+
 struct mysql_conn {
 	struct mysql_server *server;
 	struct mysql_loop *loop;
@@ -56,13 +63,15 @@ struct mysql_conn {
 	uint64_t account_version; /* of the password and role that the client has logged in with */
 	uint8_t salt[PACKET_SALT_BYTES];
 	char plugin[32];
-	uint32_t capabilities;
-	uint16_t collation; /* which the client named at its login */
+	uint32_t capabilities; /* before the login: those that the greeting has offered */
+	uint16_t collation;    /* which the client named at its login */
 	struct charsets charsets;
 
 	struct proxied *proxied; /* NULL: the peer is the client itself */
 	bool expects_relay;	 /* the next packet is the proxy's own */
 	struct packet_in relay;
+	struct proxy_tls proxy_tls;
+	bool repeats_login; /* RELAY_IN_LOGIN */
 
 	struct packet_in in;
 	bool whole;		  /* in.payload is complete, and stays until the session is idle */

@@ -4,6 +4,7 @@
 #include "agent/mysql/wire/server_state.h"
 #include "agent/request/admin/key_logins.h"
 #include "agent/request/base/sessions.h"
+#include "agent/request/report/proxies.h"
 #include "common/clock.h"
 #include "common/local_peer.h"
 
@@ -15,18 +16,57 @@
 	(CAN_LONG_PASSWORD | CAN_COMPRESS | CAN_LOCAL_FILES | CAN_FOUND_ROWS | CAN_LONG_FLAG |     \
 	 CAN_CONNECT_WITH_DB | CAN_PROTOCOL_41 | CAN_INTERACTIVE | CAN_SSL | CAN_TRANSACTIONS |    \
 	 CAN_SECURE_CONNECTION | CAN_MULTI_STATEMENTS | CAN_MULTI_RESULTS | CAN_PS_MULTI_RESULTS | \
-	 CAN_PLUGIN_AUTH | CAN_CONNECT_ATTRS | CAN_LENENC_AUTH | CAN_SESSION_TRACK)
+	 CAN_PLUGIN_AUTH | CAN_CONNECT_ATTRS | CAN_LENENC_AUTH | CAN_SESSION_TRACK |               \
+	 CAN_DEPRECATE_EOF)
 
-/* A proxy relays plain packets. */
-static uint32_t offered(const struct mysql_conn *c)
+/* A proxy relays plain packets, and may move the session to any other node. */
+#define OFFERED_BY_ALL_TO_PROXIES \
+	(OFFERED & ~(uint32_t)(CAN_SSL | CAN_COMPRESS | CAN_DEPRECATE_EOF))
+
+static bool has_default_clients(const struct mysql_conn *c)
 {
-	return c->proxied ? OFFERED & ~(uint32_t)(CAN_SSL | CAN_COMPRESS) : OFFERED;
+	return local_feature_on(c->server->o.service, FEATURE_DEFAULT_CLIENTS);
 }
 
-/* Does TLS reach all the way to the client? */
+static uint32_t offered(const struct mysql_conn *c)
+{
+	if (!c->proxied)
+		return OFFERED;
+	return OFFERED_BY_ALL_TO_PROXIES | (has_default_clients(c) ? CAN_DEPRECATE_EOF : 0);
+}
+
+/* Does the client itself use TLS? */
 static bool is_encrypted(const struct mysql_conn *c)
 {
-	return c->secure && !c->proxied;
+	return c->proxied ? c->proxy_tls.cipher != 0 : c->secure != NULL;
+}
+
+/* SHA-256 of the certificate that the client got; NULL: there is none to vouch for. */
+static const uint8_t *certificate_print(const struct mysql_conn *c)
+{
+	if (c->proxied)
+		return c->proxy_tls.has_print ? c->proxy_tls.print : NULL;
+	return c->secure ? secure_print(c->secure) : NULL;
+}
+
+bool login_needs_proxy_tls(const struct mysql_conn *c)
+{
+	return has_default_clients(c) &&
+	       users_any_needs_password(local_users(c->server->o.service));
+}
+
+void login_take_proxy_tls(struct mysql_conn *c, const struct relay_message *m, enum link_role role)
+{
+	struct proxy_tls *t = &c->proxy_tls;
+	uint32_t cipher = m->flags & RELAY_ENCRYPTED ? m->connection : 0;
+
+	/* Any user's key may relay, but must not make its certificate pass for the cluster's. */
+	t->has_print = cipher && m->text.n == sizeof t->print &&
+		       (role == LINK_ROLE_PROXY || role == LINK_ROLE_ADMIN);
+	if (t->has_print)
+		memcpy(t->print, m->text.p, sizeof t->print);
+	t->cipher = cipher;
+	c->session.cipher = cipher ? secure_cipher_name(cipher) : "";
 }
 
 void login_greet(struct mysql_conn *c)
@@ -35,8 +75,9 @@ void login_greet(struct mysql_conn *c)
 
 	session_follow_settings(&c->session);
 	variables_get(&c->session.variables, slice_str("version"), &version);
-	packet_greeting(&c->packets, c->session.connection, (const char *)version.s.p, offered(c),
-			STATUS_AUTOCOMMIT, c->salt, AUTH_NATIVE);
+	c->capabilities = offered(c);
+	packet_greeting(&c->packets, c->session.connection, (const char *)version.s.p,
+			c->capabilities, STATUS_AUTOCOMMIT, c->salt, AUTH_NATIVE);
 }
 
 static void deny(struct mysql_conn *c, const char *name, bool password)
@@ -100,6 +141,7 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 {
 	char database[SQL_NAMESPACE_MAX];
 
+	c->repeats_login = false;
 	if (!enter(c, name, role)) {
 		deny(c, name, true);
 		return;
@@ -158,6 +200,8 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	const char *name = c->session.user;
 	struct auth_user user;
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
+	/* An earlier node may have requested the password, which this one happens to remember. */
+	bool needs_password = known && !user.has_native && c->repeats_login;
 
 	if (!known && may_be_anonymous(c, proof.n > 1)) {
 		session_claim(c->session.listed, NULL, name);
@@ -168,9 +212,9 @@ static void prove(struct mysql_conn *c, struct slice proof)
 		switch_plugin(c, AUTH_NATIVE);
 	} else if (!auth_is_proof(c->plugin, proof)) {
 		ask_password(c);
-	} else if (known && auth_check(&user, c->plugin, c->salt, proof)) {
-		if (is_encrypted(c) && !sha2)
-			auth_vouch(&user, c->salt, secure_print(c->secure), c->session.info);
+	} else if (known && !needs_password && auth_check(&user, c->plugin, c->salt, proof)) {
+		if (certificate_print(c) && !sha2)
+			auth_vouch(&user, c->salt, certificate_print(c), c->session.info);
 		admit(c, name, user.role, sha2);
 	} else if (known && !user.has_native && proof.n > 1) {
 		/* Only the password itself can be checked against its imported hash. */
@@ -318,14 +362,26 @@ bool login_check_transport(struct mysql_conn *c)
 	return false;
 }
 
-/* Some clients claim capabilities that were not offered. */
-static void take_capabilities(struct mysql_conn *c, uint32_t claimed)
+bool login_check_proxy_limit(struct mysql_conn *c)
 {
-	c->capabilities = claimed & offered(c);
+	if (c->server->shared.sessions_n <= proxies_connections_max(c->server->o.conf))
+		return true;
+	session_error(&c->session, 1040, "08004",
+		      "Too many connections: the rest of mysql_connections is reserved for clients "
+		      "without a proxy");
+	c->session.closing = true;
+	return false;
+}
+
+static void take_capabilities(struct mysql_conn *c, uint32_t negotiated)
+{
+	c->capabilities = negotiated;
+	c->packets.deprecates_eof = c->capabilities & CAN_DEPRECATE_EOF;
 	c->session.multi_statements = c->capabilities & CAN_MULTI_STATEMENTS;
 	c->session.counts_found = c->capabilities & CAN_FOUND_ROWS;
 	c->session.local_files = c->capabilities & CAN_LOCAL_FILES;
-	c->session.cipher = is_encrypted(c) ? secure_cipher(c->secure) : "";
+	if (c->secure && !c->proxied)
+		c->session.cipher = secure_cipher(c->secure);
 }
 
 void login_describe(const struct mysql_conn *c, struct ticket *ret_ticket)
@@ -341,6 +397,14 @@ void login_describe(const struct mysql_conn *c, struct ticket *ret_ticket)
 		t.client = s->identity.client;
 	}
 	*ret_ticket = t;
+}
+
+void login_resume(struct mysql_conn *c, const struct ticket *t, bool in_login)
+{
+	memcpy(c->salt, t->salt, sizeof c->salt);
+	/* Before the login, a ticket of 0.4.0 has the capabilities of some earlier session. */
+	c->capabilities = OFFERED_BY_ALL_TO_PROXIES | (t->capabilities & CAN_DEPRECATE_EOF);
+	c->repeats_login = in_login;
 }
 
 bool login_with_ticket(struct mysql_conn *c, const struct ticket *t)
@@ -378,7 +442,8 @@ void login_packet(struct mysql_conn *c, struct slice payload)
 	}
 	if (!login_check_transport(c))
 		return;
-	take_capabilities(c, l.capabilities);
+	/* Some clients claim capabilities that were not offered, and then do not use them. */
+	take_capabilities(c, l.capabilities & c->capabilities);
 	begin(c, &l);
 }
 

@@ -10,6 +10,14 @@ void login_packet(struct mysql_conn *c, struct slice payload);
 void login_change_user(struct mysql_conn *c, struct slice payload);
 /* false: the connection needs TLS, and has been sent that error. */
 bool login_check_transport(struct mysql_conn *c);
+/* The same for a proxy's connection that would take one of those reserved for other clients. */
+bool login_check_proxy_limit(struct mysql_conn *c);
+/* For RELAY_OFFER_TLS. */
+bool login_needs_proxy_tls(const struct mysql_conn *c);
+/* Takes what a RELAY_PACKET says about the client's TLS. `role`: of the proxy's key. */
+void login_take_proxy_tls(struct mysql_conn *c, const struct relay_message *m, enum link_role role);
+/* Continues after another node's greeting. `in_login`: RELAY_IN_LOGIN. */
+void login_resume(struct mysql_conn *c, const struct ticket *t, bool in_login);
 /* Fills in all but until_s. */
 void login_describe(const struct mysql_conn *c, struct ticket *ret_ticket);
 /* Sends no response. false: the same password would not log in to that account any more. */

@@ -71,10 +71,10 @@ static void put_prepared(struct mysql_conn *c, const struct mysql_prepared *p,
 	for (uint32_t i = 0; i < p->params_n; i++)
 		packet_column(&c->packets, &param, false);
 	if (p->params_n)
-		packet_eof(&c->packets, conn_status(c, false), 0);
+		packet_columns_end(&c->packets, conn_status(c, false));
 	if (columns_n) {
 		rows_put_columns(rows, &c->packets, false);
-		packet_eof(&c->packets, conn_status(c, false), 0);
+		packet_columns_end(&c->packets, conn_status(c, false));
 	}
 }
 

@@ -87,7 +87,10 @@ void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status)
 	packet_put_lenenc(o->b, r->columns_n);
 	packet_end(o);
 	rows_put_columns(r, o, false);
-	packet_eof(o, status, 0);
+	if (status & STATUS_CURSOR_EXISTS) /* the response ends here */
+		packet_eof(o, status, 0);
+	else
+		packet_columns_end(o, status);
 }
 
 static void put_binary_row(struct rows *r, struct packet_out *o)

@@ -61,7 +61,7 @@ int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct pl
 /* Goes on with the next part of the same result. ERR_SQL: a value does not fit its column. */
 int rows_continue(struct rows *rows, const struct sql_result *r, struct err *e);
 void rows_done(struct rows *r);
-/* Writes the number of columns, their descriptions and the packet that ends them. */
+/* Writes the number of columns, their descriptions and any packet that ends them. */
 void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status);
 /* with_default: as COM_FIELD_LIST is answered. */
 void rows_put_columns(const struct rows *r, struct packet_out *o, bool with_default);

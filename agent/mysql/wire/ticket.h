@@ -29,8 +29,8 @@ void ticket_seal_item(const struct ticket_keys *k, uint64_t key, struct slice va
 bool ticket_open_item(const struct ticket_keys *k, uint64_t key, struct slice *value);
 uint64_t ticket_seal_position(const struct ticket_keys *k, uint8_t group, uint64_t index);
 
-/* Stands for a login. Before that it has only the salt, so that the login can be repeated at
- * another node. */
+/* Stands for a login. Before that it has only the greeting's salt and capabilities, so that the
+ * login can be repeated at another node. */
 struct ticket {
 	uint64_t until_s; /* wall time */
 	uint8_t salt[PACKET_SALT_BYTES];

@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct entry {
 	json_t *report; /* NULL: unused */
@@ -127,6 +128,13 @@ static json_t *group_json(struct service *svc, uint32_t g)
 			 (json_int_t)pace_late_ms(svc->pace, g, applied));
 }
 
+uint32_t proxies_connections_max(const struct agent_conf *conf)
+{
+	uint32_t n = conf->mysql_connections;
+
+	return n < 2 ? n : n - MIN(MAX(n / 8, 1), PROXIES_RESERVED_MAX);
+}
+
 static json_t *mysql_json(struct service *svc)
 {
 	const struct agent_conf *conf = svc->conf;
@@ -139,7 +147,7 @@ static json_t *mysql_json(struct service *svc)
 			 sodium_bin2hex(hex, sizeof hex, print, sizeof print), "needs_tls",
 			 !conf->insecure, "request_ms", (json_int_t)conf->request_ms,
 			 "request_bytes", (json_int_t)conf->request_bytes, "connections",
-			 (json_int_t)conf->mysql_connections);
+			 (json_int_t)proxies_connections_max(conf));
 }
 
 /* The caller frees it. */

@@ -35,7 +35,8 @@ static bool differs(const struct conf_proxy *a, const struct conf_proxy *b)
 {
 	return strcmp(a->listen, b->listen) != 0 || strcmp(a->socket, b->socket) != 0 ||
 	       strcmp(a->metrics, b->metrics) != 0 || a->drain_ms != b->drain_ms ||
-	       a->insecure != b->insecure;
+	       a->insecure != b->insecure || a->tls != b->tls ||
+	       strcmp(a->tls_cert, b->tls_cert) != 0 || strcmp(a->tls_key, b->tls_key) != 0;
 }
 
 int installed_apply(struct cli *cli, struct site_job *job, struct err *e)
