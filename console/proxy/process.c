@@ -94,6 +94,7 @@ static int start(struct process *p, struct err *e)
 	snprintf(p->addresses, sizeof p->addresses, "%s%s%s", tcp ? s->listen : "",
 		 tcp && s->socket[0] ? ", " : "", s->socket);
 	p->watching = (struct watch_options){.conf = p->o.conf,
+					     .settings = s,
 					     .members_path = p->o.members_path,
 					     .listen = p->addresses,
 					     .counters = &p->counters};

@@ -67,6 +67,7 @@ static void attach(struct proxy_session *s, struct backend *take_backend)
 	s->positions_version = 0;
 	m.positions = new_positions(s);
 	m.flags = s->abandoned ? RELAY_ABANDONED : s->command.tries ? RELAY_REPEATS : 0;
+	m.flags |= s->login_steps ? RELAY_IN_LOGIN : 0;
 	buf_init(&items, RELAY_BYTES_MAX);
 	items_put(&s->items, &items);
 	m.items = buf_slice(&items);
@@ -213,7 +214,7 @@ static void deliver(struct proxy_session *s)
 {
 	if (s->held.len)
 		s->client.active_ms = now_of(s);
-	endpoint_send_buf(&s->client.endpoint, &s->held);
+	proxy_client_send(&s->client, &s->held);
 	buf_clear(&s->held);
 }
 
@@ -228,6 +229,9 @@ static void take_done(struct proxy_session *s, const struct relay_message *m)
 {
 	bool resumed = !s->attached && s->greeted;
 
+	if (!s->greeted)
+		proxy_client_greet(&s->client, watch_offer(s->proxy->nodes.watch),
+				   m->flags & RELAY_OFFER_TLS, &s->held);
 	if (m->group && m->group != s->group)
 		s->proxy->usual_group = m->group;
 	s->flags = m->flags;
@@ -326,8 +330,10 @@ static bool from_node(struct proxy_session *s)
 
 static void add_to_journal(struct proxy_session *s, const struct whole_packet *p)
 {
-	relay_put(&s->journal,
-		  &(struct relay_message){.kind = RELAY_PACKET, .positions = new_positions(s)});
+	struct relay_message m = {.kind = RELAY_PACKET, .positions = new_positions(s)};
+
+	proxy_client_describe_tls(&s->client, p, &m);
+	relay_put(&s->journal, &m);
 	buf_append(&s->journal, p->frames.p, p->frames.n);
 	if (buf_ok(&s->journal))
 		return;

@@ -213,6 +213,8 @@ static void put_done(struct mysql_conn *c)
 	c->proxied->flags = (logged_in ? RELAY_LOGGED_IN : 0) |
 			    (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
 			    (!tickets || is_pinned(c) ? RELAY_PINNED : 0);
+	if (!logged_in && login_needs_proxy_tls(c))
+		c->proxied->flags |= RELAY_OFFER_TLS;
 	put_message(c, (struct relay_message){.kind = RELAY_DONE,
 					      .flags = c->proxied->flags,
 					      .group = group_of(c)});
@@ -319,7 +321,7 @@ bool proxied_hello(struct mysql_conn *c, struct slice payload)
 
 	if (c->proxied || c->phase != PHASE_LOGIN || !relay_hello_decode(payload, &hello))
 		return false;
-	if (!login_check_transport(c))
+	if (!login_check_transport(c) || !login_check_proxy_limit(c))
 		return true;
 	if (!users_find(o->service->users, hello.user, &user) ||
 	    !relay_hello_verify(&hello, user.key, o->conf->id, c->salt)) {
@@ -462,7 +464,7 @@ static void resume(struct mysql_conn *c, const struct relay_message *m)
 	} else {
 		p->resume = *m;
 		p->resume.items = slice_of(r.p, rd_left(&r));
-		memcpy(c->salt, p->ticket.salt, sizeof c->salt);
+		login_resume(c, &p->ticket, m->flags & RELAY_IN_LOGIN);
 		if (p->ticket.account[0])
 			takeover_catch_up(&c->session, 0, resume_session);
 		else
@@ -538,6 +540,7 @@ bool proxied_take(struct mysql_conn *c)
 		conn_drop(c);
 	} else if (m.kind == RELAY_PACKET) {
 		take_positions(c, m.positions);
+		login_take_proxy_tls(c, &m, c->proxied->proxy.role);
 		c->expects_relay = refuse_old_key(c);
 	} else if (m.kind == RELAY_ACKNOWLEDGE) {
 		c->proxied->notified = false;

@@ -20,13 +20,13 @@ threads = ThreadPoolExecutor(64)
 
 
 class Proxy:
-    def __init__(self, name="proxy"):
-        self.path = f"{directory}/{name}.sock"
-        with open(f"{directory}/{name}.log", "w") as log:
-            self.process = subprocess.Popen([cluster.drover, "-c", cluster.ini, "proxy", "--socket",
-                                             self.path, "--drain", "1s"], stderr=log)
+    def __init__(self, name="proxy", *flags, program=cluster.drover):
+        self.path, self.log = f"{directory}/{name}.sock", Path(f"{directory}/{name}.log")
+        with open(self.log, "w") as log:
+            self.process = subprocess.Popen([program, "-c", cluster.ini, "proxy", "--socket", self.path,
+                                             "--drain", "1s", *flags], stderr=log)
         atexit.register(self.stop)
-        eventually(lambda: "ready on" in Path(log.name).read_text(), True)
+        eventually(lambda: "ready on" in self.log.read_text(), True)
 
     def stop(self):
         self.process.terminate()
