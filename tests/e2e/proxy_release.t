@@ -24,13 +24,14 @@ follows_upgrade() { # NAME [FLAG...]
 	run d user add web --role proxy
 	like "$code $err" '^[1-8] .*needs feature level 4' "$1: the release has no role proxy"
 	add_proxy reader
-	start_proxy
+	PROXY_TLS=yes start_proxy
 	sees "$READY" "$1: a reader's proxy sees the old nodes"
 	holds "$1: and warns that it only routes" proxy_logs 'connections end with their node'
 	is "$(my 1 'SELECT 1')" 1 "$1: they admit local clients without a password"
 	like "$(client -u root -e 'SELECT 1')" '^ERROR 1045.*needs a password' \
 		"$1: but not the proxy's"
 	serves "$1: the proxy routes"
+	like "$(app --ssl -e status)" 'Cipher in use' "$1: also a client with TLS"
 	like "$(client -u app -pwrong -e 'SELECT 1')" '^ERROR 1045' "$1: a wrong password is refused"
 	must transfer 1
 	must kill 1 --yes

@@ -13,7 +13,7 @@ add_proxy() { # ROLE: of the user `web`
 
 start_proxy() {
 	background "$DROVER" -c "$C/web.ini" proxy --listen "127.0.0.1:$((base + 38))" \
-		--metrics "127.0.0.1:$((base + 39))" --members "$MEMBERS" >"$PROXY_LOG" 2>&1
+		--metrics "127.0.0.1:$((base + 39))" --members "$MEMBERS" ${PROXY_TLS:+--tls "$PROXY_TLS"} >"$PROXY_LOG" 2>&1
 	proxy=$!
 	wait_for 60 proxy_logs 'ready on'
 }

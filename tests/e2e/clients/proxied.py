@@ -20,10 +20,10 @@ threads = ThreadPoolExecutor(64)
 
 
 class Proxy:
-    def __init__(self, name="proxy", *flags, program=cluster.drover):
+    def __init__(self, name="proxy", *flags, program=cluster.drover, ini=cluster.ini):
         self.path, self.log = f"{directory}/{name}.sock", Path(f"{directory}/{name}.log")
         with open(self.log, "w") as log:
-            self.process = subprocess.Popen([program, "-c", cluster.ini, "proxy", "--socket", self.path,
+            self.process = subprocess.Popen([program, "-c", ini, "proxy", "--socket", self.path,
                                              "--drain", "1s", *flags], stderr=log)
         atexit.register(self.stop)
         eventually(lambda: "ready on" in self.log.read_text(), True)

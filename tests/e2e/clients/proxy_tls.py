@@ -14,8 +14,8 @@ from proxied import PASSWORD, Proxy, Session, cluster, create_accounts, direct, 
 FAR, WORK, SECRET = "192.0.2.1", sys.argv[5], PASSWORD.encode()
 
 
-def start(name, port, *flags, host="127.0.0.1"):
-    started = Proxy(name, "--listen", f"{host}:{cluster.base_port + port}", *flags)
+def start(name, port, *flags, host="127.0.0.1", **options):
+    started = Proxy(name, "--listen", f"{host}:{cluster.base_port + port}", *flags, **options)
     started.port = cluster.base_port + port
     started.near, started.far = ("127.0.0.1", started.port), (FAR, started.port)
     return started
@@ -64,6 +64,10 @@ def sessions():
     vouch = hashlib.sha256(stored + c.salt + hashlib.sha256(c.certificate).digest()).hexdigest().upper()
     check("the node vouches for the proxy's certificate, as MariaDB 11.4 does", c.ending[-64:],
           vouch.encode())
+    cluster.run("user", "add", "visitor", "--role", "reader")
+    other = Client(start("visitor", 35, ini=str(Path(cluster.ini).with_name("visitor.ini"))).near).start_tls()
+    check("but not if a mere reader runs the proxy",
+          [other.log_in(b"app", SECRET), len(other.ending)], [0, 7])
     plain = Client(proxy.near)
     plain.log_in(b"app", SECRET)
     check("Ssl_cipher tells whether the client uses TLS",
