@@ -91,8 +91,15 @@ enum relay_flag {
 	/* With RESUME: a node may have received a command after the last DONE. */
 	RELAY_REPEATS = 8,    /* it is sent again next */
 	RELAY_ABANDONED = 16, /* its client is told that the outcome is unknown */
-	/* With OPEN and RESUME: the proxy can replay. In the others' encoding: `replay` is not 0.
-	 */
+
+	/* With the DONE of a greeting: some account's clients send their password only over TLS. */
+	RELAY_OFFER_TLS = 32,
+	/* With PACKET: the client uses TLS. `connection` is IANA's number of the cipher, and in a
+	 * login `text` is the SHA-256 of the proxy's certificate. */
+	RELAY_ENCRYPTED = 32,
+	/* With RESUME: the client has got a step of a login from another node. */
+	RELAY_IN_LOGIN = 64,
+	/* With OPEN and RESUME: the proxy can replay. In other messages it encodes `replay`. */
 	RELAY_REPLAYS = 128,
 };
 

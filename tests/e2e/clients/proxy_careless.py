@@ -47,7 +47,7 @@ def transfer_and_kill():
 
 
 create_accounts()
-proxy = Proxy(flags=["--metrics", METRICS])
+proxy = Proxy("proxy", "--metrics", METRICS)
 for statement in careless.SCHEMA:
     direct(1).must(statement)
 routes = {"with replay": [functools.partial(connect, unix_socket=proxy.path)] * 6,

@@ -301,6 +301,6 @@ boss = direct(3)
 for number in range(4):
     boss.must(f"CREATE DATABASE IF NOT EXISTS d{number}")
 far = boss.value("SELECT name FROM system.namespaces WHERE group_id = 2")
-proxy = Proxy(CASE, ["--metrics", METRICS] + ["--no-replay"] * (CASE == "without_replay"))
+proxy = Proxy(CASE, "--metrics", METRICS, *["--no-replay"] * (CASE == "without_replay"))
 globals()[CASE]()
 cluster.run("start", "all")
