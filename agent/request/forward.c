@@ -308,6 +308,9 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 		q.schema = job->sql.schema; /* outdated.h */
 	q.schema_ns =
 		features_on(svc->features, FEATURE_PLANNED_NAMESPACE) ? job->sql.schema_ns : 0;
+	sql_request_copy_replay(&q, features_on(svc->features, FEATURE_REPLAY)
+					    ? &job->sql
+					    : &(struct sql_request){0});
 	if (job->offline.may_queue)
 		q.flags |= SQL_OFFLINE; /* for a receipt (agent/store/merge/executed.h) */
 	q.denied = denied_of(job);

@@ -114,8 +114,10 @@ static int decode(struct job *job, struct err *e)
 	uint32_t age_ms = resend_take(&body);
 	if (age_ms) /* a request that has been restated has no prefix any more */
 		job->age_ms = age_ms;
-	if (job->call && job_role(job) != LINK_ROLE_NODE)
+	if (job->call && job_role(job) != LINK_ROLE_NODE) {
 		job->request.user = job_user(job);
+		sql_request_copy_replay(&job->sql, &(struct sql_request){0});
+	}
 	/* It goes into the log, so a client's own value never counts. */
 	if (job_role(job) != LINK_ROLE_NODE)
 		job->sql.user = slice_str(features_on(job->service->features, FEATURE_OPERATIONS)

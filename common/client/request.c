@@ -550,6 +550,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		head.min_index = q->min_index;
 		head.context = q->context;
 		head.transaction = q->transaction;
+		sql_request_copy_replay(&head, q);
 		if (q->client) {
 			head.client = q->client;
 			head.sequence = q->sequence;

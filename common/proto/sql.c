@@ -16,13 +16,16 @@
 #define ANSWER_PART 3
 #define ANSWER_QUEUED 4
 #define ANSWER_DETAILED 5 /* an error */
+#define ANSWER_IDS 6	  /* a prefix of any other version */
 #define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL | SQL_GRANTS | SQL_USER)
 #define HAS_SCHEMA_NS (1ull << 32)
+#define HAS_REPLAY (1ull << 33)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
 {
 	bool has_schema_ns = head->flags & SQL_SCHEMA && head->schema_ns;
+	bool has_replay = head->reports_ids || head->ids.n || head->time_us || head->seed;
 
 	*w = (struct sql_writer){.b = b};
 	wire_u8(b, head->step == SQL_STEP_NONE ? REQUEST_VERSION : REQUEST_VERSION_STEP);
@@ -32,7 +35,7 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 			       (head->attached.n ? SQL_ATTACHED : 0) |
 			       (head->lacks ? SQL_GRANTS : 0) | (head->user.n ? SQL_USER : 0) |
 			       (head->reads_detail ? SQL_DETAIL : 0) |
-			       (has_schema_ns ? HAS_SCHEMA_NS : 0));
+			       (has_schema_ns ? HAS_SCHEMA_NS : 0) | (has_replay ? HAS_REPLAY : 0));
 	wire_varint(b, head->timeout_ms);
 	wire_varint(b, head->max_rows);
 	wire_u64(b, head->client);
@@ -62,6 +65,12 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	}
 	if (head->user.n)
 		wire_bytes(b, head->user);
+	if (has_replay) {
+		wire_u8(b, head->reports_ids);
+		wire_bytes(b, head->ids);
+		wire_u64(b, head->time_us);
+		wire_u64(b, head->seed);
+	}
 	wire_bytes(b, head->namespace);
 	wire_varint(b, statements_n);
 }
@@ -169,6 +178,13 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	}
 	if (flags & SQL_USER)
 		q.user = rd_bytes(&r);
+	if (flags & HAS_REPLAY) {
+		q.reports_ids = rd_u8(&r) != 0;
+		q.ids = rd_bytes(&r);
+		q.time_us = rd_u64(&r);
+		q.seed = rd_u64(&r);
+		flags &= ~HAS_REPLAY;
+	}
 	q.namespace = rd_bytes(&r);
 	uint64_t n = rd_count(&r, 2);
 	if (!rd_ok(&r) || mode > SQL_WRITE || level > SQL_LINEARIZABLE || flags > UINT32_MAX ||
@@ -189,6 +205,14 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	q.statements = rd_take(&r, rd_left(&r));
 	*ret_request = q;
 	return true;
+}
+
+void sql_request_copy_replay(struct sql_request *to, const struct sql_request *from)
+{
+	to->reports_ids = from->reports_ids;
+	to->ids = from->ids;
+	to->time_us = from->time_us;
+	to->seed = from->seed;
 }
 
 void sql_source_put(struct buf *attached, const struct sql_source *source)
@@ -292,6 +316,10 @@ static void get_detail(struct rd *r, struct err_detail *d)
 
 static void encode_answer(struct buf *b, const struct sql_answer *a, bool detailed)
 {
+	if (a->ids.n) {
+		wire_u8(b, ANSWER_IDS);
+		wire_bytes(b, a->ids);
+	}
 	wire_u8(b, a->stream.id	     ? ANSWER_PART
 		   : detailed	     ? ANSWER_DETAILED
 		   : a->lock_wait_us ? ANSWER_WITH_WAIT
@@ -342,6 +370,10 @@ bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
 	struct sql_answer a = {.offset = -1};
 
 	uint8_t version = rd_u8(&r);
+	if (version == ANSWER_IDS) {
+		a.ids = rd_bytes(&r);
+		version = rd_u8(&r);
+	}
 	bool detailed = version == ANSWER_DETAILED;
 	if (version == ANSWER_WITH_WAIT || detailed)
 		a.lock_wait_us = rd_varint(&r);

@@ -152,9 +152,18 @@ struct sql_request {
 	struct slice user;     /* the account that the client's node has authenticated */
 	struct slice attached; /* further namespaces that it reads: sql_source_put() for each */
 	bool reads_detail;     /* the sender can decode sql_answer.detail */
+	/* For replaying a transaction, from feature level 5 on. A client's own values are ignored.
+	 */
+	bool reports_ids; /* a step: fill sql_answer.ids */
+	struct slice ids; /* a step: sql_answer.ids of an earlier run, to be generated again */
+	uint64_t time_us; /* the statements' current time; 0: not given */
+	uint64_t seed;	  /* of their random values; 0: not given */
 	uint32_t statements_n;
 	struct slice statements; /* encoded; read with sql_statement_next */
 };
+
+/* Copies the fields for replaying a transaction. */
+void sql_request_copy_replay(struct sql_request *to, const struct sql_request *from);
 
 /* A namespace that a query reads. Source 0 is the request's own. The statements qualify the tables
  * of source i > 0 with SQL_SOURCE_NAME. */
@@ -228,6 +237,9 @@ struct sql_answer {
 	/* Time spent waiting for locks. Agents before 0.3.0 and their clients can decode only 0. */
 	uint64_t lock_wait_us;
 	bool queued; /* the write is durable only at this replica; only after SQL_OFFLINE */
+	/* Only after reports_ids, also for a failure: the AUTO_INCREMENT numbers that the step has
+	 * generated. Opaque; empty if there are none. */
+	struct slice ids;
 	uint32_t results_n;
 	struct slice results;
 	/* With an id this is a part: its last result goes on in the first result of the next
