@@ -298,7 +298,7 @@ static const struct conf_key keys[] = {
 	       "Most queued requests per group; more are refused as busy."),
 	NUMBER(A, "limits", "silence_ms", agent_conf, silence_ms, 100, 600000, 1, "10000",
 	       "A connection that is silent for this long is closed."),
-	NUMBER(A, "transactions", "open", agent_conf, transactions, 1, 100000, 1, "1000",
+	NUMBER(A, "transactions", "open", agent_conf, transactions, 1, 100000, 1, "5000",
 	       "Most open interactive transactions per group."),
 	NUMBER(A, "transactions", "idle_ms", agent_conf, transaction_idle_ms, 100, 86400000, 1,
 	       "60000", "Idle time after which a transaction is rolled back."),

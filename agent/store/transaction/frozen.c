@@ -131,6 +131,12 @@ static int take_new(struct frozen_list *l, uint64_t ns, const struct sql_request
 			       "%u transactions are open on this node, the limit (the setting "
 			       "transactions.open)",
 			       l->open_n);
+	if (l->open_n >= FROZEN_CROWDED_MAX && store_vfs_crowded())
+		return err_set(
+			e, ERR_LIMIT,
+			"%u transactions are open on this node, and the open file limit allows "
+			"no more; end idle ones, or raise it (ulimit -n, LimitNOFILE=)",
+			l->open_n);
 	if (store_dir(l->store, dir, sizeof dir, e) || !(f = obtain_spare(l, ns, dir)))
 		return err_set(e, ERR_NOMEM, "no memory for a transaction's snapshot");
 	l->open_n++;

@@ -25,6 +25,9 @@
 #include "agent/store/base/request.h"
 
 #define FROZEN_SPARE_MAX 32
+/* Each has files open, so there are no more while the databases' share of descriptors is used up.
+ */
+#define FROZEN_CROWDED_MAX 1000
 
 struct frozen_list;
 
