@@ -520,9 +520,9 @@ static uint64_t run(void *ctx)
 		wake_us = 0;
 	if (offered)
 		mailbox_taken(&s->box, offered);
-	bool awaits =
-		s->proposing && (s->large.count || s->queue.first || s->waiting.first ||
-				 s->want_flush || s->want_pin || s->install || s->drops_n > 0);
+	bool awaits = s->proposing && (s->large.count || s->queue.first || s->waiting.first ||
+				       executor_owes_ranges(s) || s->want_flush || s->want_pin ||
+				       s->install || s->drops_n > 0);
 	atomic_store(&s->awaits_index, awaits);
 	atomic_store(&s->lacks, (unsigned)lacks);
 	/* It may have come meanwhile. */
@@ -557,6 +557,7 @@ int executor_new(struct executors *all, uint32_t group, struct err *e)
 	job_list_init(&s->queue);
 	job_list_init(&s->waiting);
 	job_list_init(&s->locked);
+	job_list_init(&s->reserving);
 	job_list_init(&s->turn.others);
 	executor_options_init(s);
 	s->inflight_last = &s->inflight;

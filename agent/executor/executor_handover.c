@@ -6,7 +6,7 @@
  */
 #include "agent/executor/executor_state.h"
 
-#include "agent/store/transaction/transact.h"
+#include "agent/store/transaction/ranges.h"
 #include "common/clock.h"
 
 void executor_drain(struct executor *s, uint64_t serial, bool forced, uint32_t grace_ms)
@@ -76,7 +76,9 @@ void executor_drain_step(struct executor *s)
 		return;
 	d->closed |=
 		!has_transactions(s) || (d->grace_until_us && clock_mono_us() >= d->grace_until_us);
-	d->reported = d->closed && executor_idle(s);
+	if (d->closed)
+		store_ranges_release(s->store);
+	d->reported = d->closed && executor_idle(s) && !executor_owes_ranges(s);
 	if (d->reported)
 		loop_drained(s->all->loop, s->group, d->serial, true);
 }

@@ -42,5 +42,7 @@ uint64_t executor_look_at_late(struct executor *s)
 		answer_late(&b->others, now_ms, ERR_TIMEOUT,
 			    "no majority acknowledged the data it read in time");
 	}
+	answer_late(&s->reserving, now_ms, ERR_TIMEOUT,
+		    "no majority acknowledged the reservation of AUTO_INCREMENT numbers in time");
 	return s->inflight ? (now_ms + LOOK_MS) * 1000 : UINT64_MAX;
 }

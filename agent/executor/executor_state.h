@@ -156,10 +156,11 @@ struct executor {
 	struct executor_large large;
 	bool undecided; /* the next entry to apply is (agent/wal/decided.h) */
 	struct executor_turn turn;
-	struct job_list locked;	 /* wait for rows that open transactions have changed */
-	uint64_t ended;		 /* number of ended transactions when these were last tried */
-	struct job_list waiting; /* wait for their index */
-	uint64_t sweep_ms;	 /* when the deadlines of `waiting` were last checked */
+	struct job_list reserving; /* store_request.awaits_range */
+	struct job_list locked;	   /* wait for rows that open transactions have changed */
+	uint64_t ended;		   /* number of ended transactions when these were last tried */
+	struct job_list waiting;   /* wait for their index */
+	uint64_t sweep_ms;	   /* when the deadlines of `waiting` were last checked */
 	bool want_flush;     /* flush as soon as nothing is in progress; no new batch until then */
 	bool reads_wait;     /* some of `waiting` wait only for a flush */
 	bool snapshots_wait; /* … or for a checkpoint */
@@ -214,6 +215,8 @@ void executor_propose_mark(struct executor *s, struct batch *b, uint64_t number)
 /* Puts jobs at the front of the queue, in their order. */
 void executor_queue_first(struct executor *s, struct job_list *jobs);
 bool executor_may_begin(const struct executor *s); /* work is queued and nothing prevents it */
+/* Whether an entry with ranges of AUTO_INCREMENT numbers is needed, and this node could make it. */
+bool executor_owes_ranges(const struct executor *s);
 /* When requests that are gathered for an entry will have waited for long enough, in us.
  * *ret_lacks: how many more would be enough. */
 uint64_t executor_begins_us(const struct executor *s, size_t *ret_lacks);

@@ -5,7 +5,7 @@
 #include "agent/members/namespace_list.h"
 #include "agent/store/run/budget.h"
 #include "agent/store/transaction/claims.h"
-#include "agent/store/transaction/transaction.h"
+#include "agent/store/transaction/ranges.h"
 #include "common/clock.h"
 #include "common/invariant.h"
 #include "common/mark.h"
@@ -50,15 +50,31 @@ static bool is_hot(const struct executor *s)
 
 /* Group 0 has only one entry in progress at a time, so that the namespace list never contains
  * speculative changes. */
-static bool can_begin(const struct executor *s)
+static bool can_propose(const struct executor *s)
 {
 	unsigned max = s->group == META_GROUP
 			       ? 1
 			       : s->all->conf->batches_inflight * (is_hot(s) ? HOT_ENTRIES : 1);
 
 	return s->ready && s->stalled_until_ms == 0 && !s->proposing && !s->want_flush &&
-	       !s->fence && !s->taken_back && s->inflight_n < max && next_write(s) &&
-	       executor_options_are_current(s) && !executor_drain_holds(s, next_write(s));
+	       !s->fence && !s->taken_back && s->inflight_n < max;
+}
+
+static bool can_begin(const struct executor *s)
+{
+	return can_propose(s) && next_write(s) && executor_options_are_current(s) &&
+	       !executor_drain_holds(s, next_write(s));
+}
+
+bool executor_owes_ranges(const struct executor *s)
+{
+	return s->leader && s->ready && s->stalled_until_ms == 0 &&
+	       (s->reserving.first || store_ranges_are_due(s->store));
+}
+
+static bool may_log_ranges(const struct executor *s)
+{
+	return executor_owes_ranges(s) && can_propose(s);
 }
 
 /* An entry costs all nodes much more than the rows in it. So the next one is to have as many
@@ -265,6 +281,8 @@ static void pass_options(const struct executor *s, uint64_t ns, size_t requests_
 	if (s->group != META_GROUP)
 		namespace_list_by_id(s->all->namespace_list, ns, &row);
 	store_set_whole_rows(s->store, row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL);
+	store_ranges_use(s->store,
+			 s->all->features && features_on(s->all->features, FEATURE_ID_RANGES));
 	store_set_merges(s->store, row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE,
 			 s->all->features && features_on(s->all->features, FEATURE_MERGE_FORMAT_2));
 	for (size_t i = 0; i < requests_n; i++) {
@@ -289,18 +307,48 @@ static bool refuse_damaged(struct executor *s, struct job_list *jobs)
 	return jobs->first != NULL;
 }
 
-/* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
-static void execute(struct executor *s, struct job_list *jobs)
+/* Calls store_execute() with the first n of s->requests. */
+static int execute_requests(struct executor *s, uint64_t ns, size_t n, struct err *e)
+{
+	buf_clear(&s->payload);
+	pass_options(s, ns, n);
+	strand_pass_on();
+	/* On a full disk, the store may not have recorded a drop yet. */
+	if (namespace_list_dropped(s->all->namespace_list, ns))
+		return err_set(e, ERR_NOT_FOUND, "namespace %llu was dropped",
+			       (unsigned long long)ns);
+	return store_execute(s->store, ns, s->requests, n, clock_wall_us(), &s->payload, e);
+}
+
+/* SQLite aborted the transaction: start again from the committed state. */
+static void recover(struct executor *s, const struct err *e)
+{
+	if (e->detail.reason == REASON_DAMAGED)
+		executor_take_back(s);
+	else if (e->code != ERR_NOT_FOUND)
+		executor_store_failed(s, e);
+}
+
+static struct batch *new_batch(void)
 {
 	struct batch *b = executor_new_batch();
-	struct job *list[BATCH_MAX];
-	size_t n = 0;
 	struct err e;
 
 	if (!b) {
 		err_set(&e, ERR_NOMEM, "no memory for a batch");
 		agent_fatal("store", &e);
 	}
+	return b;
+}
+
+/* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
+static void execute(struct executor *s, struct job_list *jobs)
+{
+	struct batch *b = new_batch();
+	struct job *list[BATCH_MAX];
+	size_t n = 0;
+	struct err e;
+
 	INVARIANT(s->leader && s->ready && !s->taken_back && !s->fence);
 	INVARIANT(is_step(jobs->first) || (!s->proposing && !s->want_flush));
 	uint64_t ns = jobs->first->ns;
@@ -314,23 +362,11 @@ static void execute(struct executor *s, struct job_list *jobs)
 		s->requests[n] = &job->request;
 		job_works(job, true);
 	}
-	buf_clear(&s->payload);
-	pass_options(s, ns, n);
-	strand_pass_on();
-	/* On a full disk, the store may not have recorded a drop yet. */
-	int rc = namespace_list_dropped(s->all->namespace_list, ns)
-			 ? err_set(&e, ERR_NOT_FOUND, "namespace %llu was dropped",
-				   (unsigned long long)ns)
-			 : store_execute(s->store, ns, s->requests, n, clock_wall_us(), &s->payload,
-					 &e);
+	int rc = execute_requests(s, ns, n, &e);
 	for (size_t i = 0; i < n; i++)
 		job_works(list[i], false);
 	if (rc < 0) {
-		/* SQLite aborted the transaction: start again from the committed state. */
-		if (e.detail.reason == REASON_DAMAGED)
-			executor_take_back(s);
-		else if (rc != ERR_NOT_FOUND)
-			executor_store_failed(s, &e);
+		recover(s, &e);
 		for (size_t i = 0; i < n; i++) {
 			store_wait_end(s->store, &list[i]->request);
 			job_fail_err(list[i], &e);
@@ -353,7 +389,9 @@ static void execute(struct executor *s, struct job_list *jobs)
 		/* It leaves the executor, and others must not queue behind it meanwhile. */
 		if (list[i]->request.change == CHANGE_TO_PREPARE)
 			store_wait_end(s->store, &list[i]->request);
-		if (list[i]->request.too_slow)
+		if (list[i]->request.awaits_range)
+			job_list_add(&s->reserving, list[i]);
+		else if (list[i]->request.too_slow)
 			read_elsewhere(s, list[i]);
 		else if (list[i]->request.change == CHANGE_TO_PREPARE)
 			list[i]->ports->prepare(list[i]);
@@ -374,6 +412,52 @@ static void execute(struct executor *s, struct job_list *jobs)
 		executor_propose(s, b);
 	else
 		free(b);
+}
+
+/* Takes the jobs of a namespace out of s->reserving. */
+static void take_reserving(struct executor *s, uint64_t ns, struct job_list *ret_jobs)
+{
+	job_list_init(ret_jobs);
+	for (struct job *job = s->reserving.first, *next; job; job = next) {
+		next = job_of_mail(job->mail.next);
+		if (job->ns != ns)
+			continue;
+		job->request.awaits_range = false;
+		job_list_remove(&s->reserving, job);
+		job_list_add(ret_jobs, job);
+	}
+}
+
+/* Proposes one namespace's ranges of AUTO_INCREMENT numbers, and continues the jobs that wait. */
+static void log_ranges(struct executor *s)
+{
+	uint64_t ns = s->reserving.first ? s->reserving.first->ns : store_ranges_take_due(s->store);
+	struct job_list jobs, later;
+	struct err e;
+
+	take_reserving(s, ns, &jobs);
+	if (!ns || (!refuse_damaged(s, &jobs) && !executor_may_serve(s, ns, SQL_STEP_NONE)))
+		return;
+	int rc = execute_requests(s, ns, 0, &e);
+	struct batch *b = rc == 0 && s->payload.len > 0 ? new_batch() : NULL;
+	if (rc < 0)
+		recover(s, &e);
+	job_list_init(&later);
+	for (struct job *job; (job = job_list_take(&jobs));) {
+		if (rc < 0) {
+			store_wait_end(s->store, &job->request);
+			job_fail_err(job, &e);
+		} else if (job->request.status == ERR_BUSY) {
+			job_list_add(&later, job);
+		} else {
+			settle_other(s, job, b);
+		}
+	}
+	executor_queue_first(s, &later);
+	if (rc < 0)
+		executor_apply_committed(s);
+	if (b)
+		executor_propose(s, b);
 }
 
 void executor_propose_mark(struct executor *s, struct batch *b, uint64_t number)
@@ -399,7 +483,7 @@ static void mark(struct executor *s, struct job *job)
 
 bool executor_may_begin(const struct executor *s)
 {
-	return s->leader && (may_begin(s) || next_step(s));
+	return s->leader && (may_begin(s) || next_step(s) || may_log_ranges(s));
 }
 
 static void fail_queue_full(struct executor *s)
@@ -426,6 +510,8 @@ void executor_begin_batches(struct executor *s)
 	}
 	if (s->stalled_until_ms != 0)
 		fail_queue_full(s);
+	while (may_log_ranges(s))
+		log_ranges(s);
 	while (may_begin(s)) {
 		if (take_batch(s, &jobs) == 0)
 			continue;
@@ -572,6 +658,14 @@ void executor_lose_leadership(struct executor *s)
 	s->inflight_last = &s->inflight;
 	s->inflight_n = 0;
 	s->taken_back = s->proposing != NULL;
+	store_ranges_forget(s->store);
+	for (struct job *job; (job = job_list_take(&s->reserving));) {
+		job->request.awaits_range = false;
+		if (job->request.status == ERR_BUSY)
+			job_list_add(&s->locked, job);
+		else
+			job_fail_not_leader(job);
+	}
 	executor_large_step(s);
 	executor_queue_first(s, &s->locked);
 	executor_turn_end(s);

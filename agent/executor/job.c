@@ -66,6 +66,7 @@ void job_restart(struct job *job)
 	struct store_request *r = &job->request;
 
 	buf_done(&r->script);
+	buf_done(&r->ids);
 	store_aside_leave(r);
 	buf_clear(&r->results);
 	*r = (struct store_request){.sql = r->sql,
@@ -94,6 +95,7 @@ void job_free(struct job *job)
 	job_watch(job, NULL, NULL);
 	presence_hold(&job->watched, NULL);
 	buf_done(&job->request.script);
+	buf_done(&job->request.ids);
 	store_aside_leave(&job->request);
 	free(job->member);
 	free(job->command);

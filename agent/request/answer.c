@@ -211,6 +211,8 @@ static void reply_sql(struct job *job, uint64_t index)
 	} else {
 		a.results = buf_slice(&r->results);
 	}
+	if (job->sql.reports_ids && (r->status == 0 || r->status == ERR_SQL))
+		a.ids = buf_slice(&r->ids);
 	a.results_n = r->results_n;
 	reply_answer(job, &a);
 }

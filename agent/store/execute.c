@@ -12,6 +12,7 @@
 #include "agent/store/run/run.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/ranges.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
@@ -101,6 +102,7 @@ int execute_keep(struct batch *b, struct run *run, struct err *e)
 	/* The emptied table has no open transaction's rows, so TRUNCATE numbers from 1 again. */
 	ns->transactions.age += ns->capture.write_set && ns->capture.write_set->defines;
 	ns->rows += records - run->start.records;
+	ranges_after_define(run, run->online ? run->online->table : NULL);
 	return code;
 }
 
@@ -334,6 +336,12 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 	return code;
 }
 
+static void retain(struct namespace *ns, struct slice entry)
+{
+	namespace_retain(ns, entry);
+	online_note(ns, entry);
+}
+
 /* Executes the requests that may become part of the entry. */
 static int execute_entry(struct batch *b, struct store_request *const *requests, size_t n,
 			 struct err *e)
@@ -361,27 +369,40 @@ static int execute_entry(struct batch *b, struct store_request *const *requests,
 			claims_tried(ns->store, r);
 		}
 	}
-	if (code) {
+	if (code)
 		buf_cut(b->payload, start);
-	} else if (b->payload->len > start) {
-		struct slice entry = slice_of(b->payload->data + start, b->payload->len - start);
-		namespace_retain(ns, entry);
-		online_note(ns, entry);
-	}
+	else if (b->payload->len > start)
+		retain(ns, slice_from(buf_slice(b->payload), start));
 	ns->capture.write_set = NULL;
 	return code;
 }
 
-int execute_batch(struct namespace *ns, struct store_request *const *requests, size_t n,
-		  uint64_t now_us, struct buf *payload, struct err *e)
+static int execute_ranges(struct batch *b, struct err *e)
 {
-	struct store *s = ns->store;
-	struct batch b = {.ns = ns, .payload = payload, .now_us = now_us};
-	uint64_t failed = 0, records = 0;
-	size_t start = payload->len, steps = 0;
+	size_t start = b->payload->len;
+	int code = ranges_log(b->ns, b->now_us, b->payload, e);
+
+	if (!code && b->payload->len > start)
+		retain(b->ns, slice_from(buf_slice(b->payload), start));
+	return code;
+}
+
+static int await_ranges(struct store_request *const *requests, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct store_request *r = requests[i];
+		r->status = err_set(&r->err, ERR_BUSY, "deferred until the counters are raised");
+		r->awaits_range = true;
+		r->wrote = false;
+	}
+	return 0;
+}
+
+/* Loads what a batch needs. */
+static int prepare(struct namespace *ns, bool *ret_inherited, struct err *e)
+{
 	int code = namespace_set_mode(ns, MODE_EXECUTE, e);
 
-	s->wall_us = now_us;
 	if (ns->transactions.history_index != ns->applied) { /* it has applied or lost entries */
 		history_restart(&ns->transactions.history, ns->applied);
 		dedup_forget(&ns->unchanged);
@@ -391,6 +412,22 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 		code = schema_load(&ns->schema, e);
 	if (!code)
 		code = dedup_load(&ns->dedup, &ns->connection, e);
+	return code ? code : ranges_load(ns, ret_inherited, e);
+}
+
+int execute_batch(struct namespace *ns, struct store_request *const *requests, size_t n,
+		  uint64_t now_us, struct buf *payload, struct err *e)
+{
+	struct store *s = ns->store;
+	struct batch b = {.ns = ns, .payload = payload, .now_us = now_us};
+	uint64_t failed = 0, records = 0;
+	size_t start = payload->len, steps = 0;
+	bool inherited = false;
+	int code = prepare(ns, &inherited, e);
+
+	s->wall_us = now_us;
+	if (!code && inherited && n > 0)
+		return await_ranges(requests, n);
 	for (size_t i = 0; i < n; i++)
 		steps += store_is_step(requests[i]->sql);
 	if (!code && steps)
@@ -405,6 +442,8 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 	if (steps < n) {
 		code = execute_entry(&b, requests, n, e);
 		records = ns->capture.records;
+	} else if (n == 0) {
+		code = execute_ranges(&b, e);
 	}
 	buf_done(&b.answer);
 	if (!code && steps)

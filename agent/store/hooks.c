@@ -15,7 +15,9 @@
 #include "agent/store/run/statistics.h"
 #include "agent/store/snapshot/snapshot.h"
 #include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/generated.h"
 #include "agent/store/transaction/partial.h"
+#include "agent/store/transaction/ranges.h"
 #include "agent/store/transaction/reserve.h"
 #include "agent/store/undo/undo_batch.h"
 #include "common/proto/fs.h"
@@ -66,6 +68,7 @@ const struct namespace_hooks namespace_hooks = {
 	.park = transact_park,
 	.end_transactions = transact_end_all,
 	.forget_numbers = numbering_forget,
+	.forget_ranges = ranges_forget,
 };
 
 /* For a statement that came without a descriptor. */
@@ -138,6 +141,9 @@ const struct run_hooks run_hooks = {
 	.reserve_settle = reserve_settle,
 	.transact_control = transact_control,
 	.branch_admit = branch_admit,
+	.ranges_before_define = ranges_before_define,
+	.ranges_skip = ranges_skip,
+	.generated_skip = generated_skip,
 	.keys_skip = keys_skip,
 	.online_query = online_query,
 };

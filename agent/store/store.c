@@ -9,6 +9,7 @@
 #include "agent/store/sqlite/reseal.h"
 #include "agent/store/transaction/audit.h"
 #include "agent/store/transaction/frozen.h"
+#include "agent/store/transaction/ranges.h"
 #include "agent/store/transaction/transact.h"
 #include "common/array.h"
 #include "common/clock.h"
@@ -313,6 +314,7 @@ void store_committed(struct store *s, uint64_t index)
 /* Rolls a namespace back to its last commit; the store's applied index steps back with it. */
 static void lose(struct store *s, struct namespace *ns)
 {
+	ranges_rewind(ns);
 	namespace_rollback(ns);
 	ns->speculative = 0;
 	audit_transactions(ns);
@@ -618,6 +620,7 @@ int store_drop(struct store *s, uint64_t id, struct err *e)
 		s->speculative_n = kept;
 		if (s->unproposed == ns)
 			s->unproposed = NULL;
+		ranges_forget(ns);
 		namespace_rollback(ns);
 		namespace_close(ns);
 		ns->speculative = 0;

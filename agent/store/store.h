@@ -73,6 +73,8 @@ int store_held(struct store *s, uint64_t *ret_index, struct err *e);
  * earlier than those. After a call that produced a payload, exactly one of store_proposed() or
  * store_rewind() must follow before the next store_execute(), unless that one has only steps of
  * transactions other than COMMIT.
+ *
+ * Without requests, it logs ranges of AUTO_INCREMENT numbers (transaction/ranges.h).
  */
 int store_execute(struct store *s, uint64_t ns, struct store_request *const *requests, size_t n,
 		  uint64_t now_us, struct buf *payload, struct err *e);

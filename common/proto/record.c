@@ -7,6 +7,8 @@
 
 /* Begins the definition that holds an account. */
 static const uint8_t user_prefix[] = {1, 0, 0, 0};
+/* The same for a range, with the length of its two numbers. */
+static const uint8_t range_prefix[] = {2, 0, 'r', 0, 0, 16};
 
 static size_t mask_bytes(uint32_t columns_n)
 {
@@ -76,6 +78,18 @@ bool record_table_decode(struct slice definition, struct record_table *ret_table
 	t.keys_n = (uint32_t)keys_n;
 	*ret_table = t;
 	return true;
+}
+
+bool record_table_is_range(const struct record_table *t, uint64_t *ret_key, int64_t *ret_ceiling)
+{
+	struct rd r = rd_of(t->definition);
+
+	if (!slice_eq(rd_take(&r, sizeof range_prefix),
+		      slice_of(range_prefix, sizeof range_prefix)))
+		return false;
+	*ret_key = rd_u64(&r);
+	*ret_ceiling = (int64_t)rd_u64(&r);
+	return rd_end(&r) && *ret_key >= RECORD_RANGE_KEY_MIN && *ret_key <= INT64_MAX;
 }
 
 struct slice record_table_column(const struct record_table *t, uint32_t column)
@@ -439,6 +453,16 @@ void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uin
 	wire_varint(b, hlc_delta_us);
 	wire_u64(b, client);
 	wire_varint(b, sequence);
+}
+
+void record_put_range(struct buf *b, uint64_t key, int64_t ceiling)
+{
+	wire_u8(b, RECORD_TABLE);
+	wire_u8(b, RECORD_USER_TABLE);
+	wire_varint(b, sizeof range_prefix + sizeof key + sizeof ceiling);
+	buf_append(b, range_prefix, sizeof range_prefix);
+	wire_u64(b, key);
+	wire_u64(b, (uint64_t)ceiling);
 }
 
 void record_put_user(struct buf *b, struct slice account)

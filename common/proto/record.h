@@ -27,6 +27,11 @@
  * NUL byte as its name, no columns, and the account as the name of the rowid. record_next() returns
  * it as part of the BEGIN.
  *
+ * From feature level 5, the ceiling of a table's AUTO_INCREMENT numbers has that form too
+ * (agent/store/transaction/ranges.h). Its name is a NUL byte and `r`, and in place of the rowid's
+ * name it has a u64 key for the table and the u64 ceiling, 0 for none. record_next() returns it as
+ * a TABLE.
+ *
  * PART: varint namespace id and HLC time; varint number of this part, from 0; varint number of
  * parts; varint index of the entry with part 0 (in that part: 0); a byte string with the names of
  * the tables that later parts change, each a byte string; then items as in a BATCH. Each part has
@@ -68,6 +73,7 @@
 
 #define RECORD_TABLES_MAX 256 /* table numbers */
 #define RECORD_USER_TABLE 255
+#define RECORD_RANGE_KEY_MIN (1ull << 62)
 #define RECORD_COLUMNS_MAX 32767 /* SQLite's own ceiling */
 
 enum record_kind {
@@ -130,6 +136,8 @@ struct record_table {
 	struct rd generated; /* rd_bytes() generated_n times: the names */
 };
 bool record_table_decode(struct slice definition, struct record_table *ret_table);
+/* false: it is a real table. */
+bool record_table_is_range(const struct record_table *t, uint64_t *ret_key, int64_t *ret_ceiling);
 /* Name of a column of the whole row; empty if there is none. Slow: for display only. */
 struct slice record_table_column(const struct record_table *t, uint32_t column);
 
@@ -209,6 +217,8 @@ void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uin
 /* Directly after a BEGIN; nothing for an empty account. A table with the number RECORD_USER_TABLE
  * must then be defined again. */
 void record_put_user(struct buf *b, struct slice account);
+/* The same holds after this. */
+void record_put_range(struct buf *b, uint64_t key, int64_t ceiling);
 /* Writes the head of a row record; the caller appends image, key values, mask and values. */
 void record_put_row(struct buf *b, uint8_t kind_and_flags, uint8_t table_number);
 void record_put_text(struct buf *b, struct slice sql);

@@ -95,6 +95,7 @@ void rig_close(struct rig *g)
 	buf_done(&g->message);
 	buf_done(&g->request.results);
 	buf_done(&g->request.script);
+	buf_done(&g->request.ids);
 	rig_remove(g->root);
 }
 

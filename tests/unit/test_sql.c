@@ -33,6 +33,36 @@ static void encode_request(struct buf *b)
 	assert_true(buf_ok(b));
 }
 
+static void the_fields_of_a_replay_are_sent_only_if_set(void **state)
+{
+	const struct sql_request with = {
+		.reports_ids = true, .ids = slice_str("ids"), .time_us = 7, .seed = UINT64_MAX};
+	struct sql_request q;
+	struct sql_writer w;
+	struct sql_answer a;
+	struct buf b;
+
+	(void)state;
+	buf_init(&b, 1000);
+	sql_request_begin(&w, &b, &with, 0);
+	assert_true(sql_request_decode(buf_slice(&b), &q));
+	assert_true(q.reports_ids && slice_eq(q.ids, with.ids) && q.flags == 0);
+	assert_true(q.time_us == 7 && q.seed == UINT64_MAX);
+	for (int status = 0; status != 1; status = status ? 1 : ERR_SQL) {
+		buf_clear(&b);
+		sql_answer_encode(&b, &(struct sql_answer){.status = status, .ids = with.ids});
+		assert_true(sql_answer_decode(buf_slice(&b), &a));
+		assert_true(a.status == status && slice_eq(a.ids, with.ids));
+	}
+	buf_clear(&b);
+	sql_answer_encode(&b, &(struct sql_answer){0});
+	assert_int_equal(b.data[0], 1);
+	buf_clear(&b);
+	sql_request_begin(&w, &b, &(struct sql_request){0}, 0);
+	assert_int_equal(b.data[3], 0); /* the flags */
+	buf_done(&b);
+}
+
 static void the_entry_of_the_definitions_and_the_limit_need_their_flags(void **state)
 {
 	const struct sql_request with = {.flags = SQL_SCHEMA | SQL_LIMITED,
@@ -310,6 +340,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_comes_back),
+		cmocka_unit_test(the_fields_of_a_replay_are_sent_only_if_set),
 		cmocka_unit_test(the_entry_of_the_definitions_and_the_limit_need_their_flags),
 		cmocka_unit_test(a_request_cut_anywhere_is_refused),
 		cmocka_unit_test(heads_out_of_bounds_are_refused),

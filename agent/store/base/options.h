@@ -57,6 +57,7 @@ struct store_options {
 	uint64_t compact_bytes; /* least unused space to reclaim automatically; 0: never */
 	bool checksums;		/* FEATURE_CHECKSUMS: new files get them; see sqlite/reseal.h */
 	bool whole_rows;	/* store_set_whole_rows() */
+	bool id_ranges;		/* FEATURE_ID_RANGES; see store_ranges_use() */
 	bool merge_format_2;	/* FEATURE_MERGE_FORMAT_2; see store_set_merges() */
 	/* Transactions over several requests (transaction.h); 0: the default. */
 	struct {

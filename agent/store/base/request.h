@@ -62,6 +62,11 @@ struct store_request {
 	bool settled;
 	bool early;   /* … with index 0 (transaction/early.h) */
 	bool changed; /* … and the transaction has changed rows: COMMIT makes an entry */
+	/* Out: keep it until store_execute() has been called for its namespace without requests
+	 * (transaction/ranges.h). Then answer it with the newest entry or, after ERR_BUSY, try it
+	 * again. The caller resets this. */
+	bool awaits_range;
+	struct buf ids; /* out: transaction/generated.h; zeros at first; the caller frees it */
 	/* How long it took to apply a large transaction's writes again; 0: that was not needed. */
 	uint64_t resumed_us;
 	bool needs_flush; /* with ERR_BUSY: call store_flush() before the next try */

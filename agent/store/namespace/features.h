@@ -24,6 +24,7 @@ extern const struct namespace_hooks {
 	int (*park)(struct namespace *ns, struct err *e);	  /* transact_park() */
 	void (*end_transactions)(struct namespace *ns, const char *why);
 	void (*forget_numbers)(struct namespace *ns); /* numbering_forget() */
+	void (*forget_ranges)(struct namespace *ns);  /* ranges_forget() */
 } namespace_hooks;
 
 /* online/online.h */
@@ -61,6 +62,22 @@ struct statistics {
 struct numbering {
 	struct numbering_row *rows;
 	size_t rows_n;
+};
+
+/* transaction/generated.h */
+struct generated {
+	struct generated_span *spans;
+	size_t n, max;
+	bool on, failed;
+};
+
+/* transaction/ranges.h */
+struct id_ranges {
+	struct id_range *rows; /* this leader's; one for each table at most */
+	size_t n;
+	bool loaded, inherited;
+	uint64_t inherited_stamp; /* of the entry that has ended the inherited ones */
+	bool due;
 };
 
 #endif

@@ -73,6 +73,8 @@ void namespace_done(struct namespace *ns)
 	history_restart(&ns->transactions.history, 0);
 	write_set_done(&ns->transactions.write_set);
 	namespace_hooks.forget_numbers(ns);
+	namespace_hooks.forget_ranges(ns);
+	free(ns->generated.spans);
 	dedup_done(&ns->dedup);
 	dedup_done(&ns->unchanged);
 	free(ns->statistics.tables);

@@ -101,6 +101,8 @@ struct namespace
 	struct dedup unchanged; /* see run/retry.h */
 	struct sequences sequences;
 	struct numbering numbering;
+	struct generated generated;
+	struct id_ranges ranges;
 	sqlite3_stmt *merge_sql[MERGE_STATEMENTS_MAX]; /* merge/tables.h; prepared when needed */
 	struct statistics statistics;
 	struct word_watch words;

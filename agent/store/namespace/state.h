@@ -32,6 +32,7 @@ struct store {
 	bool aside; /* not the group's store, but one that executes a single write (aside.h) */
 	uint32_t offline_node; /* not 0: the same, for that replica's branch (merge/branch.h) */
 	bool merges;	       /* store_set_merges() */
+	bool uses_ranges, ranges_due; /* transaction/ranges.h */
 	struct group_meta meta;
 	uint64_t hlc_us, wall_us; /* the latter at the start of the current batch */
 	uint64_t uses;

@@ -528,6 +528,22 @@ static int apply_record(struct applier *a, const struct record *rec, struct err 
 	}
 }
 
+/* A range is a row of drover_meta, with its ceiling in the column `applied`. */
+static int apply_table(struct applier *a, const struct record *rec, struct err *e)
+{
+	uint64_t key;
+	int64_t ceiling;
+	int code = apply_record(a, rec, e);
+
+	if (code || !record_table_is_range(rec->table, &key, &ceiling))
+		return code;
+	return ceiling ? own_sql_run(a->connection, e,
+				     "REPLACE INTO main.drover_meta VALUES(%llu, %lld, 0, -2)",
+				     (unsigned long long)key, (long long)ceiling)
+		       : own_sql_run(a->connection, e, "DELETE FROM main.drover_meta WHERE id=%llu",
+				     (unsigned long long)key);
+}
+
 /* Consecutive inserts into one table that have not been applied yet. */
 struct group {
 	struct apply_table *table;
@@ -685,7 +701,7 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 						 rec.answer, e);
 			ordinal++;
 		} else if (rec.kind == RECORD_TABLE) {
-			code = apply_record(a, &rec, e);
+			code = apply_table(a, &rec, e);
 		} else {
 			code = a->reached ? a->reached(a->reached_ctx, done.rows, e) : 0;
 			if (!code && done.rows++ >= a->skip)

@@ -21,6 +21,14 @@ void sequences_forget(struct sequences *q)
 	q->used = false;
 }
 
+int64_t sequences_counter(const struct sequences *q, const char *table)
+{
+	for (size_t i = 0; i < q->known.n; i++)
+		if (strcasecmp(q->known.rows[i].table, table) == 0)
+			return q->known.rows[i].value;
+	return 0;
+}
+
 static int unsound(struct err *e)
 {
 	return err_set(e, ERR_UNSUPPORTED,

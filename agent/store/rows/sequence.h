@@ -45,6 +45,8 @@ int sequences_before(struct sequences *q, struct connection *c,
  * both. */
 int sequences_before_nested(struct sequences *q, struct connection *c,
 			    const struct statement_tables *tables, struct err *e);
+/* The counter when the request began, for a table of sequences_before(). */
+int64_t sequences_counter(const struct sequences *q, const char *table);
 /* Sends the changes since then. */
 int sequences_after(struct sequences *q, struct capture *k, struct err *e);
 

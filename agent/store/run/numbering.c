@@ -63,18 +63,7 @@ static void drop(struct numbering *n, struct numbering_row *row)
 	*row = n->rows[--n->rows_n];
 }
 
-/* The counter when the request began. */
-static int64_t counter(const struct sequences *q, const char *table)
-{
-	for (size_t i = 0; i < q->known.n; i++)
-		if (strcasecmp(q->known.rows[i].table, table) == 0)
-			return q->known.rows[i].value;
-	return 0;
-}
-
-/* `least`: never lowers the counter. */
-static int move_counter(struct connection *c, const char *table, int64_t to, bool least,
-			struct err *e)
+int numbering_move(struct connection *c, const char *table, int64_t to, bool least, struct err *e)
 {
 	const struct value params[] = {value_text(slice_str(table)), value_int(to),
 				       value_int(least)};
@@ -116,18 +105,28 @@ int numbering_before(struct run *run, const struct statement *st, struct err *e)
 	struct numbering_row *row = n->rows_n && has_counter(run, st) ? find(n, st->inserts) : NULL;
 	if (!row)
 		return 0;
-	if (row->used > counter(&run->ns->sequences, row->table))
-		return move_counter(run->c, row->table, row->used, true, e);
+	if (row->used > sequences_counter(&run->ns->sequences, row->table))
+		return numbering_skip(run, row->table, row->used, e);
 	if (!run->step)
 		drop(n, row);
 	return 0;
 }
 
+bool numbering_has_skipped(const struct run *run, const struct statement *st, const char *table,
+			   int64_t used)
+{
+	const struct numbering_row *row = find(&run->ns->numbering, table);
+
+	return row && row->used >= used && has_counter(run, st) &&
+	       strcasecmp(st->inserts, table) == 0;
+}
+
 int numbering_skip(struct run *run, const char *table, int64_t used, struct err *e)
 {
-	return used > counter(&run->ns->sequences, table)
-		       ? move_counter(run->c, table, used, true, e)
-		       : 0;
+	if (used <= sequences_counter(&run->ns->sequences, table))
+		return 0;
+	run_hooks.generated_skip(run->ns, table, used);
+	return numbering_move(run->c, table, used, true, e);
 }
 
 /* Whether it violated a key that is unrelated to the auto-increment value. */
@@ -139,7 +138,7 @@ static bool met_key(int code)
 static int64_t counter_before(const struct run *run, const struct statement *st)
 {
 	const struct numbering_row *row = find(&run->ns->numbering, st->inserts);
-	int64_t value = counter(&run->ns->sequences, st->inserts);
+	int64_t value = sequences_counter(&run->ns->sequences, st->inserts);
 
 	return row && row->used > value ? row->used : value;
 }
@@ -188,7 +187,7 @@ static int skip_taken(struct run *run, const struct statement *st, int code, str
 	if (code || tried < last)
 		return code;
 	if (last)
-		code = move_counter(run->c, st->inserts, last, t->inserted, e);
+		code = numbering_move(run->c, st->inserts, last, t->inserted, e);
 	if (run->step && last)
 		remember(n, st->inserts, last);
 	return code;
@@ -202,7 +201,7 @@ static int remember_inserted(struct run *run, const char *table, struct err *e)
 	int code = schema_table(&ns->schema, table, &t, e);
 
 	if (!code && t && t->inserted_request == ns->capture.request &&
-	    t->inserted_max > counter(&ns->sequences, table))
+	    t->inserted_max > sequences_counter(&ns->sequences, table))
 		remember(&ns->numbering, table, t->inserted_max);
 	return code;
 }

@@ -5,7 +5,7 @@
  * SQLite forgets the values such a statement has used, so they are remembered here, and the table's
  * counter in sqlite_sequence is raised before the next INSERT. The counter is replicated
  * (sequence.h); the remembered values are local. Another leader, or this one after a schema change,
- * assigns them again; no row has ever had them.
+ * assigns them again, unless a transaction's row has had them (transaction/ranges.h).
  *
  * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_RUN_NUMBERING_H
@@ -34,5 +34,10 @@ int numbering_before(struct run *run, const struct statement *st, struct err *e)
 int numbering_after(struct run *run, const struct statement *st, int code, struct err *e);
 /* Before a writing statement: makes a table's next number larger than `used`. */
 int numbering_skip(struct run *run, const char *table, int64_t used, struct err *e);
+/* Whether numbering_before() has done that already. */
+bool numbering_has_skipped(const struct run *run, const struct statement *st, const char *table,
+			   int64_t used);
+/* Sets a table's counter. `least`: never lowers it. */
+int numbering_move(struct connection *c, const char *table, int64_t to, bool least, struct err *e);
 
 #endif

@@ -311,7 +311,9 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 		code = numbering_before(run, st, e);
 	if (!code && st->numbers && ns->store->merges)
 		code = run_hooks.keys_skip(run, e);
-	if (!code && st->sequence && ns->transactions.open_n)
+	if (!code && st->numbers && ns->ranges.n && !run->regenerate)
+		code = run_hooks.ranges_skip(run, st, e);
+	if (!code && st->sequence && ns->transactions.open_n && !run->regenerate)
 		code = run_hooks.reserve_numbers(run, st, e);
 	if (code)
 		return code;
@@ -405,6 +407,14 @@ static int run_ddl(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
+static bool may_reset_counters(const struct run *run, const struct statement *st)
+{
+	if (define_asked(run) || st->kind == STATEMENT_SCHEMA)
+		return !st->always && !temporary_is_defined(slice_str(sqlite3_sql(st->stmt)));
+	return st->sequence && !st->numbers && st->changes.n == 1 &&
+	       st->changes.tables[0] == table_hash("sqlite_sequence");
+}
+
 int run_prepared(struct run *run, struct statement *st, const struct sql_statement *q,
 		 struct err *e)
 {
@@ -431,6 +441,9 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 	if (run->ns && (define_asked(run) || st->kind == STATEMENT_SCHEMA) &&
 	    (code = run_hooks.claims_define(run, slice_str(sqlite3_sql(st->stmt)), &st->changes,
 					    e)))
+		return code;
+	if (run->ns && may_reset_counters(run, st) &&
+	    (code = run_hooks.ranges_before_define(run, e)))
 		return code;
 	if (define_asked(run))
 		return run_defining(run, st, e);

@@ -28,6 +28,7 @@ struct run {
 	struct transaction *transaction; /* of a step on the writer; or NULL */
 	struct online_run *online;	 /* online/request.h; or NULL */
 	struct foreign *foreign;	 /* foreign.h; or NULL */
+	struct regenerate *regenerate;	 /* transaction/regenerate.h; or NULL */
 	struct store_request *r;
 	struct sql_descriptor descriptor; /* of the current statement */
 	struct rd params;		  /* likewise */
@@ -40,15 +41,16 @@ struct run {
 	bool schema_changed;  /* … by this request; clear_cache: since the last statement */
 	bool defines;	      /* it changes definitions, or commits such a change */
 	bool clear_cache;
-	bool reads_rows;   /* an online change does, in a way that its script does not show */
-	bool deferred;	   /* PRAGMA defer_foreign_keys */
-	bool step;	   /* of a transaction over several requests (transact.h) */
-	bool each_row;	   /* the statement belongs to a script: each_row.h */
-	bool needs_all;	   /* transaction/partial.h */
-	bool refused;	   /* a write has failed with ERR_SQL, and its locks stay (claims.h) */
-	bool files;	   /* it has file operations, whose reads are not in its write set */
-	bool merges;	   /* it is a request of merge/merge.h, */
-	struct buf merged; /* … and has ended these transactions before its last one */
+	bool raised_counters; /* transaction/ranges.h */
+	bool reads_rows;      /* an online change does, in a way that its script does not show */
+	bool deferred;	      /* PRAGMA defer_foreign_keys */
+	bool step;	      /* of a transaction over several requests (transact.h) */
+	bool each_row;	      /* the statement belongs to a script: each_row.h */
+	bool needs_all;	      /* transaction/partial.h */
+	bool refused;	      /* a write has failed with ERR_SQL, and its locks stay (claims.h) */
+	bool files;	      /* it has file operations, whose reads are not in its write set */
+	bool merges;	      /* it is a request of merge/merge.h, */
+	struct buf merged;    /* … and has ended these transactions before its last one */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
 	struct capture_mark
 		cut; /* the records after ROLLBACK TO in a step; len 0: there was none */
@@ -79,7 +81,9 @@ extern const struct run_hooks {
 	int (*reserve_settle)(struct run *run, struct err *e);
 	int (*branch_admit)(struct run *run, const struct statement *st, struct err *e);
 	int (*keys_skip)(struct run *run, struct err *e);
-	run_step *reserve_numbers, *reserve_insert, *transact_control, *online_query;
+	int (*ranges_before_define)(struct run *run, struct err *e);
+	void (*generated_skip)(struct namespace *ns, const char *table, int64_t counter);
+	run_step *ranges_skip, *reserve_numbers, *reserve_insert, *transact_control, *online_query;
 } run_hooks;
 
 /* Fills r's results, or r->status, err, statement and offset. Returns r->status. */

@@ -392,6 +392,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 	st->columns_n = (uint32_t)sqlite3_column_count(st->stmt);
 	st->changes = k->changes;
 	st->reads_rows = k->reads_rows;
+	st->calls = k->calls;
 	if (sqlite3_stmt_isexplain(st->stmt)) {
 		st->kind = STATEMENT_READ;
 		return 0;

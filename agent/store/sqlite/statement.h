@@ -61,6 +61,7 @@ struct statement {
 	bool sequence; /* may change sqlite_sequence, */
 	bool numbers;  /* … by an insert into a table with AUTOINCREMENT */
 	bool keeps;    /* has FAIL or calls a program: an error may leave earlier rows changed */
+	bool calls;    /* it calls a stored program */
 	bool replaces; /* contains the word REPLACE: it may delete conflicting rows */
 	bool is_insert, inserts_or_ignores; /* it begins with INSERT or REPLACE; INSERT OR IGNORE */
 	bool select;			    /* SCHEMA: CREATE TABLE … AS SELECT */

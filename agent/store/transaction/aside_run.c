@@ -4,6 +4,7 @@
 #include "agent/store/sqlite/overlay.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/aside_state.h"
+#include "agent/store/transaction/generated.h"
 #include "common/clock.h"
 
 /* Applies what the transaction has written before. */
@@ -46,7 +47,9 @@ static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 	capture_into(a, ns);
 	ns->connection.over = &a->over;
 	numbering_add(&ns->numbering, &a->skipped, NULL);
-	int code = attempt_run(&run);
+	generated_begin(&run);
+	attempt_run(&run);
+	int code = generated_end(&run);
 	numbering_add(&a->numbered, &ns->numbering, &a->skipped);
 	a->too_large = code == ERR_DISK_FULL || (code == ERR_LIMIT && ns->capture.failed == code);
 	a->rows = ns->capture.records;

@@ -93,5 +93,5 @@ void audit_batch(const struct namespace *ns, struct store_request *const *reques
 		if (r->sql->step != SQL_STEP_NONE && (n == 1 || !any_begins))
 			INVARIANT(r->status != ERR_CONFLICT || !is_open(ns, r->sql));
 	}
-	INVARIANT(any_wrote == has_entry);
+	INVARIANT(any_wrote == has_entry || n == 0);
 }

@@ -9,6 +9,7 @@
 #include "agent/store/transaction/parents.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/probe.h"
+#include "agent/store/transaction/regenerate.h"
 
 /* In SQLite instructions, a few milliseconds. Other writers and COMMIT run a guard again. */
 #define GUARD_STEPS_MAX 100000
@@ -429,6 +430,8 @@ int claims_run(struct run *run, struct statement *st, struct rd params, run_step
 	int code = footprint_of(&ns->schema, st, &run->descriptor, e);
 	if (!code)
 		code = partial_before(run, st, e);
+	if (!code && run->regenerate)
+		code = regenerate_admit(run, st, e);
 	if (code)
 		return code;
 	struct claim k = {.run = run,

@@ -3,6 +3,7 @@
 #include "agent/store/footprint/footprint.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "agent/store/transaction/generated.h"
 #include "agent/store/transaction/guards.h"
 #include "common/sqlite/column.h"
 
@@ -51,6 +52,8 @@ void reserve_note(struct capture *k, struct hook_row *before, struct hook_row *a
 
 	if (before->rowid >= INT64_MAX / 2 || after->rowid >= INT64_MAX / 2)
 		r->rowid_seen = true;
+	if (after->op == SQLITE_INSERT && after->table->autoincrement)
+		generated_note(k, after->table, after->rowid);
 	if (may_shift(k, r))
 		shift(k, r, before, after);
 	if (after->op == SQLITE_DELETE && before->rowid > r->deleted && !relations_primary(r))
@@ -64,8 +67,7 @@ void reserve_note(struct capture *k, struct hook_row *before, struct hook_row *a
 
 int reserve_settle(struct run *run, struct err *e)
 {
-	struct namespace *ns = run->ns;
-	struct capture *k = &ns->capture;
+	struct capture *k = &run->ns->capture;
 
 	if (!k->shifted)
 		return 0;
@@ -74,7 +76,15 @@ int reserve_settle(struct run *run, struct err *e)
 		run->transaction->missing = UINT64_MAX; /* its next step applies the records */
 		return 0;
 	}
+	return reserve_apply_again(run, e);
+}
+
+int reserve_apply_again(struct run *run, struct err *e)
+{
+	struct namespace *ns = run->ns;
+	struct capture *k = &ns->capture;
 	int code = capture_check(k, e);
+
 	if (!code)
 		code = namespace_run(ns, SQL_ROLLBACK_TO, e);
 	ns->applier.skip = run->start.records;

@@ -25,6 +25,8 @@
 /* Around a request. */
 void reserve_begin(struct run *run);
 int reserve_settle(struct run *run, struct err *e);
+/* Undoes the request's changes and applies its records. ERR_SQL: they do not fit. */
+int reserve_apply_again(struct run *run, struct err *e);
 /* Called by the capture for each change; may shift the rowids. */
 void reserve_note(struct capture *k, struct hook_row *before, struct hook_row *after);
 /* Call before a statement that may insert into AUTOINCREMENT tables. */

@@ -7,11 +7,14 @@
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/early.h"
+#include "agent/store/transaction/generated.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/inspect.h"
 #include "agent/store/transaction/large.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/plain.h"
+#include "agent/store/transaction/ranges.h"
+#include "agent/store/transaction/regenerate.h"
 #include "agent/store/transaction/reserve.h"
 #include "agent/store/transaction/validate.h"
 #include "agent/store/transaction/view.h"
@@ -370,8 +373,22 @@ static uint32_t busy_ms_max(const struct transaction *t, const struct store_requ
 	return ms + (uint32_t)(t->rows / APPLIED_ROWS_PER_MS);
 }
 
+/* *fresh: it generates new numbers. Otherwise it is set if that turns out to be necessary. */
+static int attempt(struct run *run, bool *fresh)
+{
+	generated_begin(run);
+	connection_limit(run->c, *fresh ? busy_ms_max(run->transaction, run->r) : 0);
+	if (*fresh) {
+		attempt_run(run);
+		return generated_end(run);
+	}
+	int code = regenerate_run(run, fresh);
+	run->needs_all |= *fresh;
+	return code;
+}
+
 static int write_one(struct transaction *t, struct store_request *r, bool first, uint64_t now_us,
-		     bool *ret_again, struct err *e)
+		     bool *fresh, bool *ret_again, struct err *e)
 {
 	struct namespace *ns = t->ns;
 	struct run run = attempt_of(ns, r);
@@ -384,8 +401,7 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	go_on(t, r, now_us);
 	steps_watch(&run);
 	ns->connection.statement_ms_max = attempt_ms_max(&ns->store->o, r->sql);
-	connection_limit(&ns->connection, busy_ms_max(t, r));
-	int code = attempt_run(&run);
+	int code = attempt(&run, fresh);
 	bool full = code == ERR_LIMIT && ns->capture.failed == code;
 	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	if (!code)
@@ -435,19 +451,20 @@ int steps_resume(struct transaction *t, struct store_request *r, struct err *e)
 static int run_on_writer(struct transaction *t, struct store_request *r, uint64_t now_us,
 			 struct err *e)
 {
-	bool first = !t->dated, done = false;
+	bool first = !t->dated, done = false, fresh = !r->sql->ids.n;
 
 	if (aside_is_back(r))
 		return aside_take_step(t, r, e);
 	int code = r->sql->flags & SQL_PLAIN && !r->aside ? plain_read(t, r, &done, e) : 0;
 	if (code || done || (r->status = planned_check(r->sql, t->ns->defined, &r->err)))
 		return code;
-	for (bool all = !partial_is_worthwhile(t), again = true; again && !code; all = true) {
+	for (bool all = !fresh || !partial_is_worthwhile(t), again = true; again && !code;
+	     all = true) {
 		r->status =
 			all ? steps_resume(t, r, &r->err) : transact_resume_tables(t, 0, &r->err);
 		if (r->status)
 			return r->status == ERR_CONFLICT ? 0 : steps_abort(t, r, e);
-		code = write_one(t, r, first, now_us, &again, e);
+		code = write_one(t, r, first, now_us, &fresh, &again, e);
 	}
 	return code;
 }
@@ -471,6 +488,10 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 		}
 		code = run_on_writer(t, r, now_us, e);
 		early_hold(t, r);
+		if (!code && !r->status && ranges_cover(t, r, &r->err))
+			r->status = r->err.code = ERR_CONFLICT;
+		if (r->status == ERR_SQL && r->sql->ids.n) /* no row has kept a number */
+			generated_as_given(r);
 		t->answered |= r->status == 0;
 		if (!code && r->status == ERR_DISK_FULL)
 			budget_explain(ns, r);

@@ -43,8 +43,9 @@
  *
  * No step may leave a dangling foreign key, not even a deferred one. Full-text and R-tree tables
  * keep state in the connection, so a step cannot write them (ERR_UNSUPPORTED). Automatic rowids:
- * reserve.h. Long statements: aside.h. Many changes: large.h. Savepoints work between steps, each
- * command in a request of its own; a rollback to one keeps the locks taken since.
+ * reserve.h, ranges.h, regenerate.h. Long statements: aside.h. Many changes: large.h. Savepoints
+ * work between steps, each command in a request of its own; a rollback to one keeps the locks taken
+ * since.
  *
  * A transaction ends without effect when its client is idle or takes too long, when the sender of
  * its last step is gone (common/presence.h), when the node stops being leader, and when its

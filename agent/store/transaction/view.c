@@ -105,7 +105,7 @@ static bool all_belong_to(const struct transaction *t, struct store_request *con
 		if (requests[i]->sql->step == SQL_STEP_NONE ||
 		    requests[i]->sql->client != t->client)
 			return false;
-	return true;
+	return n > 0;
 }
 
 int view_secure(struct namespace *ns, struct store_request *const *requests, size_t n,
