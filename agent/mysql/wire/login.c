@@ -200,11 +200,11 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	const char *name = c->session.user;
 	struct auth_user user;
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
-	/* An earlier node may have requested the password, which this one happens to remember. */
-	bool needs_password = known && !user.has_native && c->repeats_login;
 
 	if (known)
 		auth_choose(&user, c->plugin, c->salt, proof);
+	/* An earlier node may have requested the password, which this one happens to remember. */
+	bool needs_password = known && !user.has_native && c->repeats_login;
 	if (!known && may_be_anonymous(c, proof.n > 1)) {
 		session_claim(c->session.listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
