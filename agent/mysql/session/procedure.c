@@ -314,6 +314,11 @@ void procedure_done(struct mysql_session *s, uint64_t affected, uint64_t last_id
 	follow(s);
 }
 
+bool procedure_yields(const struct procedure *p)
+{
+	return p && p->routines.wants == WANTS_TURN;
+}
+
 bool procedure_evaluates(const struct mysql_session *s)
 {
 	return s->procedure && routine_evaluates(&s->procedure->routines);

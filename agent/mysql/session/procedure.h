@@ -50,6 +50,8 @@ void procedure_done(struct mysql_session *s, uint64_t affected, uint64_t last_id
 bool procedure_rows(struct mysql_session *s, const struct sql_result *rows);
 /* Is the current query only an expression of a routine? */
 bool procedure_evaluates(const struct mysql_session *s);
+/* Is it only a request that gives other sessions their turn? Accepts NULL. */
+bool procedure_yields(const struct procedure *p);
 void procedure_sent(struct mysql_session *s);
 /* false: no handler takes the error, and all calls are over. It may first undo the writes of a
  * function, and then raise the error again. */

@@ -81,7 +81,7 @@ struct run {
 	struct held_answer answer;
 	int status; /* of the transport, not of SQL; its text is in `answer` */
 
-	uint64_t passes; /* of query_go_on() in this command: numbers its statements */
+	uint64_t passes; /* of query_go_on() in this command; tells its statements apart */
 	bool again;	 /* there is another statement to run */
 	bool repeats;	 /* it is the same one, rerun with a call's result: */
 	struct call call;

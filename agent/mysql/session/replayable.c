@@ -1,6 +1,7 @@
 #include "agent/mysql/session/replayable.h"
 
 #include "agent/mysql/session/failover.h"
+#include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/saved.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
@@ -55,14 +56,13 @@ bool replayable_refuses_request(struct mysql_session *s)
 
 /* --- generated values --- */
 
-/* Ends the current statement. The values are a series of: varint pass, u64 time, u64 seed, and the
+/* Ends the current statement. The values are a series of: u64 time, u64 seed, and the
  * ids as a byte string. */
 static void put_current(struct replayable *r)
 {
 	struct statement_values *g = &r->current;
 
 	if (g->pass && !r->replaying) {
-		wire_varint(&r->values, g->pass);
 		wire_u64(&r->values, g->time_us);
 		wire_u64(&r->values, g->seed);
 		wire_bytes(&r->values, buf_slice(&g->ids));
@@ -73,26 +73,20 @@ static void put_current(struct replayable *r)
 	buf_trim(&g->ids, KEEP_BYTES);
 }
 
-/* false: the first run had no such statement. */
-static bool get_current(struct replayable *r, uint64_t pass)
+/* false: the first run had no further statement. */
+static bool get_current(struct replayable *r)
 {
 	struct statement_values *g = &r->current;
 	struct rd rd = rd_of(slice_from(buf_slice(&r->values), r->values_at));
 
-	while (rd_left(&rd)) {
-		uint64_t found = rd_varint(&rd);
-		g->time_us = rd_u64(&rd);
-		g->seed = rd_u64(&rd);
-		struct slice ids = rd_bytes(&rd);
-		if (!rd_ok(&rd) || found > pass)
-			break;
-		r->values_at = r->values.len - rd_left(&rd);
-		if (found == pass) {
-			buf_append(&g->ids, ids.p, ids.n);
-			return true;
-		}
-	}
-	return false;
+	g->time_us = rd_u64(&rd);
+	g->seed = rd_u64(&rd);
+	struct slice ids = rd_bytes(&rd);
+	if (!rd_ok(&rd))
+		return false;
+	r->values_at = r->values.len - rd_left(&rd);
+	buf_append(&g->ids, ids.p, ids.n);
+	return true;
 }
 
 /* The system's generator would cost a system call for each statement. */
@@ -107,12 +101,14 @@ static uint64_t next_seed(struct replayable *r)
 	return seed ? seed : 1;
 }
 
+/* A routine yields when it has run for long, which differs from run to run. */
 static bool has_values(const struct mysql_session *s)
 {
 	const struct replayable *r = &s->failover->replayable;
 
 	return s->in_transaction && (s->run.purpose == FOR_QUERY || s->run.purpose == FOR_SET) &&
-	       r->verdict <= RELAY_REPLAY_KEEP && !r->acted && s->variables.replays && is_on(s);
+	       !procedure_yields(s->procedure) && r->verdict <= RELAY_REPLAY_KEEP && !r->acted &&
+	       s->variables.replays && is_on(s);
 }
 
 void replayable_fill(struct mysql_session *s, struct sql_request *head)
@@ -126,7 +122,7 @@ void replayable_fill(struct mysql_session *s, struct sql_request *head)
 	if (g->pass != s->run.passes || g->spent) {
 		put_current(r);
 		g->pass = s->run.passes;
-		if (!r->replaying || !get_current(r, g->pass)) {
+		if (!r->replaying || !get_current(r)) {
 			g->time_us = clock_wall_us();
 			g->seed = next_seed(r);
 		}

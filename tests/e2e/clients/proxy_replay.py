@@ -55,7 +55,8 @@ def generated_values():
                "made TIMESTAMP(6) DEFAULT NOW(6)")
     seen, unseen = table(columns, None), table(columns, None)
     insert = "INSERT INTO {} (at, u, r) VALUES (NOW(6), UUID(), RAND()), (NOW(6), UUID(), RAND())"
-    boss.must(f"CREATE PROCEDURE {seen}_fill() BEGIN {insert.format(seen)}; {insert.format(seen)}; END")
+    boss.must(f"CREATE PROCEDURE {seen}_fill() BEGIN DECLARE i INT DEFAULT 0; {insert.format(seen)};"
+              f"WHILE i < 100000 DO SET i = i + 1; END WHILE; {insert.format(seen)}; END")
     s = connect("BEGIN", insert.format(seen), f"CALL {seen}_fill()", "SELECT NOW(6), UUID(), RAND()",
                 f"{insert.format(seen)}; {insert.format(seen)}")
     told = s.must(f"SELECT * FROM {seen} ORDER BY id")
@@ -111,7 +112,8 @@ def readers():
 
 def chained():
     t = table()
-    s = connect("BEGIN", f"UPDATE {t} SET v = v + 1", "COMMIT AND CHAIN", f"UPDATE {t} SET v = v + 10")
+    s = connect("BEGIN", f"UPDATE {t} SET v = v + 1", "COMMIT AND CHAIN",
+                f"UPDATE {t} SET v = v + 10 WHERE id < 4")
     implicit = connect("SET autocommit = 0", f"INSERT INTO {t} VALUES (4, 0)", "COMMIT",
                        f"INSERT INTO {t} VALUES (5, 0)")
     yield
