@@ -76,8 +76,10 @@ void login_greet(struct mysql_conn *c)
 	session_follow_settings(&c->session);
 	variables_get(&c->session.variables, slice_str("version"), &version);
 	c->capabilities = offered(c);
+	/* Drivers set autocommit only if this differs from what they want. */
+	uint16_t status = c->session.loop->globals.autocommit ? STATUS_AUTOCOMMIT : 0;
 	packet_greeting(&c->packets, c->session.connection, (const char *)version.s.p,
-			c->capabilities, STATUS_AUTOCOMMIT, c->salt, AUTH_NATIVE);
+			c->capabilities, status, c->salt, AUTH_NATIVE);
 }
 
 static void deny(struct mysql_conn *c, const char *name, bool password)

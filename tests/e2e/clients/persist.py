@@ -80,6 +80,8 @@ admin.must("CREATE EVENT e ON SCHEDULE AT NOW() + INTERVAL 1 SECOND "
            "DO INSERT INTO t VALUES (@@group_concat_max_len)")
 check("an event has the stored values, but writes and commits",
       eventually(lambda: admin("SELECT v FROM t"), [(5000,)]), [(5000,)])
+check("a driver that wants autocommit learns that it must set it",
+      [s("SELECT @@autocommit") for s in (direct(3), proxy.connect())], [[(1,)]] * 2)
 check("a read-only default can be undone",
       direct(3)("SET PERSIST transaction_read_only = 0; RESET PERSIST autocommit"), 0)
 
