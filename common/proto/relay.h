@@ -77,6 +77,7 @@ enum relay_replay {
 	RELAY_REPLAY_UNREPEATABLE,
 	RELAY_REPLAY_TURNED_OFF,
 	RELAY_REPLAY_TOO_LARGE,
+	RELAY_REPLAY_EXPIRED,
 	RELAY_REPLAY_DIVERGED,
 	/* A failure has ended it. The proxy may discard this message and the response, and resume
 	 * the session as if it had lost the node. */

@@ -15,9 +15,22 @@ enum replay_failure {
 	REPLAY_UNREPEATABLE, /* it had an effect outside itself, or a consistent snapshot */
 	REPLAY_TOO_LARGE,
 	REPLAY_TURNED_OFF,
+	REPLAY_EXPIRED,
 	REPLAY_INTERRUPTED, /* nodes kept failing, or none took over in time */
 	REPLAY_FAILURES_END,
 };
+
+/* For metrics and the log. */
+static inline const char *replay_failure_name(enum replay_failure failure)
+{
+	static const char *const names[REPLAY_FAILURES_END] = {
+		[REPLAY_DIFFERENT] = "different", [REPLAY_UNREPEATABLE] = "unrepeatable",
+		[REPLAY_TOO_LARGE] = "too_large", [REPLAY_TURNED_OFF] = "turned_off",
+		[REPLAY_EXPIRED] = "expired",	  [REPLAY_INTERRUPTED] = "interrupted",
+	};
+
+	return names[failure];
+}
 
 struct proxy_counters {
 	atomic_bool draining;

@@ -45,21 +45,17 @@ static void put_counters(struct buf *b, const struct proxy_counters *c)
 		{"drover_proxy_replays_total", "counter",
 		 "Lost transactions that were replayed, and went on.", c->replays},
 	};
-	static const char *const causes[REPLAY_FAILURES_END] = {
-		[REPLAY_DIFFERENT] = "cause=\"different\"",
-		[REPLAY_UNREPEATABLE] = "cause=\"unrepeatable\"",
-		[REPLAY_TOO_LARGE] = "cause=\"too_large\"",
-		[REPLAY_TURNED_OFF] = "cause=\"turned_off\"",
-		[REPLAY_INTERRUPTED] = "cause=\"interrupted\"",
-	};
+	char label[32];
 
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
 		metrics_one(b, rows[i].name, rows[i].type, rows[i].help, (double)rows[i].value);
 	metrics_family(b, "drover_proxy_replay_failures_total", "counter",
 		       "Lost transactions that could not be replayed.");
-	for (unsigned i = REPLAY_DIFFERENT; i < REPLAY_FAILURES_END; i++)
-		metrics_sample(b, "drover_proxy_replay_failures_total", causes[i],
+	for (unsigned i = REPLAY_DIFFERENT; i < REPLAY_FAILURES_END; i++) {
+		snprintf(label, sizeof label, "cause=\"%s\"", replay_failure_name(i));
+		metrics_sample(b, "drover_proxy_replay_failures_total", label,
 			       (double)c->replay_failures[i]);
+	}
 }
 
 static unsigned usable_nodes(const struct watch_view *v)

@@ -1,5 +1,7 @@
 #include "console/proxy/replay.h"
 
+#include "common/log.h"
+
 #define KEEP_BYTES 4096
 
 void replay_init(struct replay *r, struct replays *all, struct items *items)
@@ -16,6 +18,18 @@ static void count_bytes(struct replay *r)
 	r->all->log_bytes += r->counted_bytes;
 }
 
+static void set_awaited(struct replay *r, bool awaited)
+{
+	r->all->awaited_n = r->all->awaited_n - r->awaited + awaited;
+	r->awaited = awaited;
+}
+
+static void drop_parts(struct replay *r)
+{
+	XXH3_freeState(r->parts);
+	r->parts = NULL;
+}
+
 void replay_done(struct replay *r)
 {
 	buf_done(&r->log);
@@ -26,9 +40,9 @@ void replay_done(struct replay *r)
 
 void replay_interrupt(struct replay *r)
 {
-	XXH3_freeState(r->parts);
-	r->parts = NULL;
+	drop_parts(r);
 	r->phase = REPLAY_OFF;
+	set_awaited(r, r->log.len > 0);
 }
 
 /* --- the log --- */
@@ -44,6 +58,7 @@ static void empty_log(struct replay *r)
 	r->changes.failed = !updated;
 	r->result_bytes = 0;
 	count_bytes(r);
+	set_awaited(r, false);
 }
 
 void replay_prevent(struct replay *r, enum replay_failure obstacle)
@@ -108,24 +123,34 @@ static XXH128_hash_t take_digest(struct replay *r, struct slice rest)
 		return XXH3_128bits_withSeed(rest.p, rest.n, r->all->seed);
 	XXH3_128bits_update(r->parts, rest.p, rest.n);
 	XXH128_hash_t digest = XXH3_128bits_digest(r->parts);
-	XXH3_freeState(r->parts);
-	r->parts = NULL;
+	drop_parts(r);
 	return digest;
 }
 
 static enum replay_failure obstacle_of(enum relay_replay verdict)
 {
 	return verdict == RELAY_REPLAY_TURNED_OFF  ? REPLAY_TURNED_OFF
+	       : verdict == RELAY_REPLAY_EXPIRED   ? REPLAY_EXPIRED
 	       : verdict == RELAY_REPLAY_TOO_LARGE ? REPLAY_TOO_LARGE
 						   : REPLAY_UNREPEATABLE;
 }
 
-void replay_give_up(struct replay *r)
+/* Counts a lost transaction that is not replayed, once. */
+static void give_up(struct replay *r)
 {
+	static struct log_limit limit;
+	uint64_t left_out;
+
 	replay_prevent(r, REPLAY_UNREPEATABLE);
-	if (!r->failed)
-		r->all->counters->replay_failures[r->obstacle]++;
+	if (r->failed)
+		return;
 	r->failed = true;
+	r->all->counters->replay_failures[r->obstacle]++;
+	if (log_allowed(&limit, &left_out))
+		log_info("proxy",
+			 "a lost transaction could not be replayed, with the cause '%s'; see "
+			 "drover-proxy(1) (%llu similar suppressed)",
+			 replay_failure_name(r->obstacle), (unsigned long long)left_out);
 }
 
 static void end_transaction(struct replay *r)
@@ -151,9 +176,9 @@ void replay_note_command(struct replay *r, const struct relay_message *done, str
 		check_bounds(r);
 		return;
 	}
-	replay_interrupt(r);
+	drop_parts(r);
 	if (done->replay == RELAY_REPLAY_LOST)
-		replay_give_up(r);
+		give_up(r);
 	if (!done->replay || !(done->flags & RELAY_IN_TRANSACTION))
 		end_transaction(r);
 	else
@@ -173,7 +198,7 @@ void replay_resumed(struct replay *r, const struct relay_message *done, struct b
 	if (r->tries == REPLAY_TRIES_MAX)
 		replay_prevent(r, REPLAY_INTERRUPTED);
 	if (done->replay != RELAY_REPLAY_LOST || !r->log.len) {
-		replay_give_up(r);
+		give_up(r);
 		return;
 	}
 	r->tries++;
@@ -215,6 +240,7 @@ bool replay_continue(struct replay *r, const struct relay_message *done, struct 
 		r->phase = REPLAY_OFF;
 		r->tries = 0;
 		r->all->counters->replays++;
+		set_awaited(r, false);
 		check_bounds(r);
 		return true;
 	}

@@ -36,6 +36,7 @@ struct replays {
 	bool on;
 	uint64_t seed; /* of the digests, so that nobody can prepare rows that collide */
 	size_t log_bytes;
+	unsigned awaited_n; /* replays that are running, or are to begin */
 	struct proxy_counters *counters;
 };
 
@@ -56,6 +57,7 @@ struct replay {
 
 	enum replay_failure obstacle; /* why the transaction cannot be replayed */
 	bool failed;		      /* it has been lost, and counted */
+	bool awaited;		      /* in all->awaited_n */
 	enum replay_phase phase;
 	unsigned tries;
 	size_t next;	      /* in the log */
@@ -78,8 +80,6 @@ void replay_note_command(struct replay *r, const struct relay_message *done, str
 			 struct slice response);
 /* Empties the log. The first obstacle of a transaction counts. */
 void replay_prevent(struct replay *r, enum replay_failure obstacle);
-/* Counts a lost transaction that is not replayed, once. */
-void replay_give_up(struct replay *r);
 
 /* Whether the session's lost transaction can be replayed; it may have nothing in the log yet. */
 static inline bool replay_is_possible(const struct replay *r)

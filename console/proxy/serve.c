@@ -305,8 +305,8 @@ static void check_all(struct serve *s)
 			make_due(s, at);
 	}
 	/* These run first, and so get the first connections. */
-	for (struct proxy_session *at = s->first; at && waiting_n; at = at->next) {
-		if (at->attached || !at->command.pending)
+	for (struct proxy_session *at = s->first; at; at = at->next) {
+		if (!proxy_session_is_held_up(at))
 			continue;
 		make_due(s, at);
 		s->check_ms = now_ms + CHECK_SOON_MS;

@@ -40,6 +40,11 @@ bool proxy_session_is_at_rest(const struct proxy_session *s)
 	return s->flags == RELAY_LOGGED_IN && !s->command.pending && !s->login_steps;
 }
 
+bool proxy_session_is_held_up(const struct proxy_session *s)
+{
+	return s->command.pending && (!s->attached || s->yields_until_ms);
+}
+
 /* --- changing nodes --- */
 
 /* Those that the session's node does not have yet; valid until the next call. */
@@ -239,11 +244,13 @@ static void end_response(struct proxy_session *s)
 	s->command = (struct proxy_command){0};
 }
 
-/* Sends what replay.h has put into the scratch buffer. */
+/* Sends what replay.h has put into the scratch buffer, unless the session is ready to go on. */
 static void send_replay(struct proxy_session *s)
 {
 	if (s->replay.phase)
 		endpoint_send_buf(&s->backend->endpoint, &s->proxy->scratch);
+	else if (s->proxy->replays.awaited_n)
+		s->yields_until_ms = now_of(s) + SESSION_YIELD_MS;
 }
 
 static void take_replayed(struct proxy_session *s, const struct relay_message *m)
@@ -331,7 +338,10 @@ static void take_message(struct proxy_session *s, const struct relay_message *m)
 	}
 	switch (m->kind) {
 	case RELAY_DONE:
-		(s->replay.phase ? take_replayed : take_done)(s, m);
+		if (s->replay.phase)
+			take_replayed(s, m);
+		else
+			take_done(s, m);
 		break;
 	case RELAY_MORE:
 		take_login_step(s);
@@ -347,10 +357,13 @@ static void take_message(struct proxy_session *s, const struct relay_message *m)
 		deliver(s);
 		break;
 	case RELAY_NOTICE:
-		s->command.reads &= s->replay.phase != REPLAY_OFF;
+		if (!s->replay.phase)
+			s->command.reads = false;
 		backend_send(s->backend, &(struct relay_message){.kind = RELAY_ACKNOWLEDGE});
 		break;
 	case RELAY_RENEWAL:
+		if (m->replay == RELAY_REPLAY_EXPIRED)
+			replay_prevent(&s->replay, REPLAY_EXPIRED);
 		break;
 	case RELAY_CLOSED:
 		if (m->text.n)
@@ -473,7 +486,10 @@ static void to_node(struct proxy_session *s)
 {
 	struct proxy_command *command = &s->command;
 
-	if (!s->attached || s->replay.phase || command->doomed || s->journal_sent == s->journal.len)
+	if (!s->proxy->replays.awaited_n || now_of(s) >= s->yields_until_ms)
+		s->yields_until_ms = 0;
+	if (!s->attached || s->replay.phase || s->yields_until_ms || command->doomed ||
+	    s->journal_sent == s->journal.len)
 		return;
 	command->aborted = false;
 	if (command->pending && !command->has_file && command->tries++)

@@ -10,7 +10,8 @@
  * session is pinned.
  *
  * A transaction that is lost with its node or its leader is replayed (replay.h) before the journal
- * is sent.
+ * is sent. Sessions that have just changed their node let all replays go first, for at most
+ * SESSION_YIELD_MS, since one that was waiting for a lock would otherwise take it from its holder.
  *
  * The proxy itself ends a command that has waited too long for a node: with 1290 if it cannot
  * have had an effect, else with 1105. A command whose node has failed SESSION_TRIES_MAX times gets
@@ -26,6 +27,7 @@
 
 #define SESSION_HOLD_BYTES (256u << 10)
 #define SESSION_TRIES_MAX 4
+#define SESSION_YIELD_MS 250
 
 /* What all sessions share. */
 struct proxy {
@@ -65,6 +67,7 @@ struct proxy_session {
 	struct backend *backend;    /* NULL: it has no node */
 	bool attached;		    /* that node has taken the session */
 	uint64_t moved_ms;	    /* when it last left a node by choice */
+	uint64_t yields_until_ms;   /* to the replays of others */
 	uint64_t positions_version; /* that the node has */
 	struct passthrough passthrough;
 
@@ -87,6 +90,8 @@ void proxy_session_done(struct proxy_session *s);
 bool proxy_session_step(struct proxy_session *s);
 /* Call it after nodes_update(), and then step: applies time limits, and leaves a bad node. */
 void proxy_session_check(struct proxy_session *s);
+/* Must it be stepped soon, although there is no event? */
+bool proxy_session_is_held_up(const struct proxy_session *s);
 /* Is it between two commands, without a transaction or anything that pins it? */
 bool proxy_session_is_at_rest(const struct proxy_session *s);
 

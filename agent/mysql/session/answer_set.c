@@ -317,7 +317,7 @@ static void assign_all(struct mysql_session *s, const struct sql_result *r, bool
 	if (rc < 0)
 		query_fail_err(s, &e);
 	else if (!autocommit && s->in_transaction && s->variables.autocommit)
-		transaction_end(s, SQL_STEP_COMMIT);
+		transaction_end_for_autocommit(s);
 	else
 		query_succeed(s, run->purpose != FOR_SET ? r->rows_n : 0, 0);
 }

@@ -36,9 +36,10 @@ enum purpose {
 
 /* What follows the end of a transaction. */
 enum after {
-	AFTER_OK,	 /* an OK: the client asked for the end */
-	AFTER_STATEMENT, /* the current statement */
-	AFTER_COMMAND,	 /* the client's command again: session_rolls_back() */
+	AFTER_OK,	  /* an OK: the client asked for the end */
+	AFTER_AUTOCOMMIT, /* the same, with autocommit turned on */
+	AFTER_STATEMENT,  /* the current statement */
+	AFTER_COMMAND,	  /* the client's command again: session_rolls_back() */
 };
 
 /* The current command, statement and request. */

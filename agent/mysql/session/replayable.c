@@ -181,6 +181,8 @@ void replayable_stepped(struct mysql_session *s, const struct sql_answer *a)
 		return;
 	r->interrupted |= is_interruption(s, a);
 	r->durable |= run->step == SQL_STEP_COMMIT && a->status != ERR_CONFLICT;
+	if (!run->snapshot_client)
+		r->stepped_ms = clock_mono_ms();
 	if (run->step == SQL_STEP_FIRST && !run->snapshot_client &&
 	    a->group < s->shared->service->groups_n) {
 		r->group = (uint32_t)a->group;
@@ -193,12 +195,26 @@ void replayable_stepped(struct mysql_session *s, const struct sql_answer *a)
 		take_ids(r, a);
 }
 
-bool replayable_is_lost(const struct mysql_session *s)
+/* The leader has then rolled it back, but the session would learn that only at its next step. */
+static bool has_expired(const struct mysql_session *s)
 {
-	const struct replayable *r = &s->failover->replayable;
+	const struct agent_conf *conf = s->shared->conf;
+	uint64_t now_ms = clock_mono_ms();
 
-	return r->verdict == RELAY_REPLAY_KEEP && !r->replaying && s->open &&
-	       has_new_leader(s, false);
+	return s->open && (clock_elapsed(s->failover->replayable.stepped_ms, now_ms) >
+				   conf->transaction_idle_ms ||
+			   clock_elapsed(s->opened_ms, now_ms) > conf->transaction_total_ms);
+}
+
+enum relay_replay replayable_check(struct mysql_session *s)
+{
+	struct replayable *r = &s->failover->replayable;
+
+	if (r->verdict != RELAY_REPLAY_KEEP || r->replaying || !s->open)
+		return RELAY_REPLAY_NONE;
+	if (has_expired(s))
+		return r->verdict = RELAY_REPLAY_EXPIRED;
+	return has_new_leader(s, false) ? RELAY_REPLAY_LOST : RELAY_REPLAY_NONE;
 }
 
 /* --- commands --- */
@@ -218,6 +234,8 @@ static enum relay_replay judge(const struct mysql_session *s, bool pinned)
 		return RELAY_REPLAY_TURNED_OFF;
 	if (r->acted || pinned || s->loss || s->read_views.consistent)
 		return RELAY_REPLAY_UNREPEATABLE;
+	if (has_expired(s))
+		return RELAY_REPLAY_EXPIRED;
 	return buf_ok(&r->values) ? RELAY_REPLAY_KEEP : RELAY_REPLAY_TOO_LARGE;
 }
 

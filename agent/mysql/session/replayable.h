@@ -43,6 +43,7 @@ struct replayable {
 	/* Where the transaction is open: its group, and that group's leader at its first step. */
 	uint32_t group;
 	uint64_t term, leader;
+	uint64_t stepped_ms; /* when the leader last answered a step */
 
 	/* Of the current command: */
 	bool acted;	  /* it may have had an effect that a replay must not repeat */
@@ -76,8 +77,9 @@ void replayable_stepped(struct mysql_session *s, const struct sql_answer *a);
 /* Ends a command, after failover_command_ended(). `pinned`: the session is or was. Appends the
  * values of a command that is to be kept. */
 enum relay_replay replayable_end_command(struct mysql_session *s, bool pinned, struct buf *values);
-/* Has the idle session's transaction been lost to a new leader? */
-bool replayable_is_lost(const struct mysql_session *s);
+/* For an idle session: returns RELAY_REPLAY_EXPIRED once, or RELAY_REPLAY_LOST if the transaction's
+ * group has a new leader; else 0. */
+enum relay_replay replayable_check(struct mysql_session *s);
 /* Discards the session's state. The caller restores that of the checkpoint, and then calls begin,
  * with `restored` false if that has failed. */
 void replayable_rewind(struct mysql_session *s);

@@ -287,15 +287,40 @@ void transaction_end(struct mysql_session *s, enum sql_step step)
 	submit_query(s, 0);
 }
 
+static int set_autocommit(struct mysql_session *s, bool on, struct err *e)
+{
+	struct value value = value_int(on);
+
+	return variables_set(&s->variables, slice_str("@@autocommit"), &value, e);
+}
+
+void transaction_end_for_autocommit(struct mysql_session *s)
+{
+	struct err e;
+
+	if (set_autocommit(s, false, &e)) {
+		query_fail_err(s, &e);
+		return;
+	}
+	s->run.after = AFTER_AUTOCOMMIT;
+	transaction_end(s, SQL_STEP_COMMIT);
+}
+
 void transaction_ended(struct mysql_session *s)
 {
 	struct run *run = &s->run;
 	enum after after = run->after;
+	struct err e;
 
 	run->after = AFTER_OK;
 	run->purpose = FOR_QUERY;
+	if (after == AFTER_AUTOCOMMIT && set_autocommit(s, true, &e)) {
+		query_fail_err(s, &e);
+		return;
+	}
 	switch (after) {
 	case AFTER_OK:
+	case AFTER_AUTOCOMMIT:
 		s->next_read_only = false;
 		s->next_level = 0;
 		if (run->d.chain)

@@ -41,6 +41,10 @@ void transaction_begin_for_call(struct mysql_session *s);
  * follows. */
 bool transaction_aborts(struct mysql_session *s, const struct err *why);
 void transaction_end(struct mysql_session *s, enum sql_step step);
+/* For a SET that has turned autocommit on. If the commit fails, it stays off, as the client
+ * assumes.
+ */
+void transaction_end_for_autocommit(struct mysql_session *s);
 /* Does a step's status mean that the node which holds its transaction has failed? */
 bool transaction_lost_contact(int status);
 /* Applies the result of a step to the transaction; returns the status for the client. */

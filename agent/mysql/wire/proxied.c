@@ -214,7 +214,10 @@ static void put_done(struct mysql_conn *c)
 	if (tickets && logged_in) {
 		advance_record(c);
 		p->saved.splits_variables = local_feature_on(c->server->o.service, FEATURE_REPLAY);
-		(p->failover.replayable.replaying ? saved_put_record : saved_put_all)(s);
+		if (p->failover.replayable.replaying)
+			saved_put_record(s);
+		else
+			saved_put_all(s);
 	}
 	put_positions(c);
 	p->flags = (logged_in ? RELAY_LOGGED_IN : 0) |
@@ -289,11 +292,12 @@ bool proxied_renew(struct mysql_conn *c)
 
 bool proxied_report_loss(struct mysql_conn *c)
 {
-	if (c->phase != PHASE_READY || c->session.closing || c->proxied->responds ||
-	    !replayable_is_lost(&c->session))
-		return false;
-	put_message(c, (struct relay_message){.kind = RELAY_RENEWAL, .replay = RELAY_REPLAY_LOST});
-	return true;
+	bool is_idle = c->phase == PHASE_READY && !c->session.closing && !c->proxied->responds;
+	enum relay_replay news = is_idle ? replayable_check(&c->session) : RELAY_REPLAY_NONE;
+
+	if (news)
+		put_message(c, (struct relay_message){.kind = RELAY_RENEWAL, .replay = news});
+	return news != RELAY_REPLAY_NONE;
 }
 
 /* kind: RELAY_CLOSED or RELAY_UNAVAILABLE. */

@@ -30,7 +30,8 @@ void proxied_report(struct mysql_conn *c);
 void proxied_request_file(struct mysql_conn *c);
 /* Call it now and then while the session is idle. true: there is a new ticket to write. */
 bool proxied_renew(struct mysql_conn *c);
-/* The same, but more often. true: its transaction is lost, and the proxy can replay it now. */
+/* The same, but more often. true: the proxy is to be told that the transaction is lost or has
+ * expired. */
 bool proxied_report_loss(struct mysql_conn *c);
 
 #endif

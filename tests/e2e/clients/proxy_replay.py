@@ -181,6 +181,8 @@ def ends():
         check(f"{sql or 'a reset'} ends a lost transaction",
               [errors, s(sql) if sql else s.packet()[0], s(f"SELECT COUNT(*) FROM {t}"), s("COMMIT")],
               [[1213] * 3, result, [(3,)], 0])
+        if sql == "SET autocommit = 1":
+            check("which leaves autocommit off", s("SELECT @@autocommit"), [(0,)])
 
 
 # --- faults ---
@@ -210,7 +212,7 @@ def killed_node():
     run(("kill", "n1", "--yes"), levels, generated_values, session_state, locks, readers, chained, different,
         prevented)
     check("the metrics count replays, and failures by cause", replays(METRICS),
-          {"": 10, "different": 4, "unrepeatable": 5, "too_large": 1, "turned_off": 1, "interrupted": 0})
+          {"": 10, "different": 4, "unrepeatable": 5, "too_large": 1, "turned_off": 1, "expired": 0, "interrupted": 0})
 
 
 def new_leader():
@@ -260,6 +262,33 @@ def commit_in_flight():
     check("a committed transaction is not replayed", [commit.result(), rows(t)], [0, [(1, 1), (2, 1), (3, 1)]])
     cluster.run("start", "n1")
     cluster.run("fault", "clear")
+
+
+def lock_holder():
+    """The transaction is long, so that the waiter's statement would overtake its replay."""
+    t = table()
+    holder = connect("BEGIN", *["DO 1", f"SELECT * FROM {t} WHERE id = 2"] * 5,
+                     f"SELECT * FROM {t} WHERE id = 1 FOR UPDATE")
+    waiter = connect().later(f"UPDATE {t} SET v = v * 10 WHERE id = 1")
+    eventually(lambda: boss.value("SELECT COUNT(*) FROM system.lock_waits"), 1)
+    cluster.run("kill", "n1", "--yes")
+    results = [holder(f"UPDATE {t} SET v = v + 1 WHERE id = 1"), holder("COMMIT"), waiter.result(), rows(t)[0]]
+    # On a busy machine the replay may take longer than the waiter is held back.
+    check("a holder and a waiter both go on, or the holder fails whole",
+          results in ([1, 0, 1, (1, 10)], [1213, 0, 0, (1, 0)]), True)
+
+
+def expired():
+    t = table()
+    cluster.run("config", "set", "transactions.idle_ms=1000")
+    s = connect("BEGIN", f"UPDATE {t} SET v = 5")
+    eventually(lambda: boss(f"SELECT COUNT(*) FROM {t} FOR UPDATE NOWAIT"), [(3,)])
+    time.sleep(1.1)
+    s.must("DO 1")
+    cluster.run("kill", "n1", "--yes")
+    fails_whole("a transaction that had expired", s, t)
+    check("and is counted so", replays(METRICS)["expired"], 1)
+    cluster.run("config", "set", "transactions.idle_ms=120000")
 
 
 def new_databases():
