@@ -19,7 +19,8 @@ static void print_stopped(const struct cluster_view *view, const struct cluster_
 	else if (node->lacks == CONTROL_LACKS_START)
 		fprintf(f, "%s: not started since its host rebooted; run 'drover start %s'%s", name,
 			name, eol);
-	else if (node->state == NODE_DOWN && node->why[0] && node->conf->control == CONF_CONTROL_NONE)
+	else if (node->state == NODE_DOWN && node->why[0] &&
+		 node->conf->control == CONF_CONTROL_NONE)
 		fprintf(f, "%s: see its log, fix the cause, and start it on its host%s", name, eol);
 	else if (node->state == NODE_DOWN && node->why[0])
 		fprintf(f, "%s: see 'drover logs %s', fix the cause, and run 'drover start %s'%s",

@@ -266,7 +266,9 @@ static void stop_listening(struct serve *s)
 
 static void limit(struct serve *s, _Atomic uint64_t *end_ms)
 {
-	atomic_compare_exchange_strong(end_ms, &(uint64_t){NEVER}, clock_mono_ms() + s->drain_ms);
+	uint64_t unset = NEVER;
+
+	atomic_compare_exchange_strong(end_ms, &unset, clock_mono_ms() + s->drain_ms);
 }
 
 static void check_drain(struct serve *s)

@@ -33,8 +33,9 @@ def report(suffix, value):
 
 def start_proxy(route):
     flags = ["--listen", f"127.0.0.1:{PORTS[route]}", "--metrics", f"127.0.0.1:{PORTS[route] + 1}"]
-    return servers.serving([cluster.drover, "-c", cluster.ini, "proxy", *flags] + ["--no-replay"] * bool(route),
-                           PORTS[route], work / f"proxy{route}.log")
+    flags += ["--no-replay"] * (route == PLAIN)
+    return servers.serving([cluster.drover, "-c", cluster.ini, "proxy", *flags], PORTS[route],
+                           work / f"proxy{route}.log")
 
 
 def kill_leaders(let_work):
@@ -136,7 +137,8 @@ def replay_tpcc():
     counts = replays(f"127.0.0.1:{PORTS[REPLAY] + 1}")
     report("", 100 * counts[""] / sum(counts.values()))
     report("_open", sum(counts.values()))
-    report("_violations", int(subprocess.run(sysbench(REPLAY, script, "check"), capture_output=True).returncode != 0))
+    checked = subprocess.run(sysbench(REPLAY, script, "check"), stdout=subprocess.DEVNULL)
+    report("_violations", int(checked.returncode != 0))
 
 
 def replay_careless():
@@ -163,14 +165,17 @@ def replay_cost():
         return sum(int(path.read_text().split()[0])
                    for pid in pids for path in Path(f"/proc/{pid}/task").glob("*/schedstat"))
 
-    def run(route, command="run"):
+    def read_write(route, command):
+        options = "--table-size=200000", "--threads=16", "--rand-type=uniform", f"--time={SECONDS}"
+        return subprocess.check_output(sysbench(route, "oltp_read_write", *options, command), text=True)
+
+    def run(route):
         """Returns the processor time for each transaction."""
         before = processor_ns(route)
-        said = subprocess.check_output(sysbench(route, "oltp_read_write", "--table-size=200000", "--threads=16",
-                                                "--rand-type=uniform", f"--time={SECONDS}", command), text=True)
-        return command == "run" and (processor_ns(route) - before) / int(re.search(r"transactions: *(\d+)", said)[1])
+        count = int(re.search(r"transactions: *(\d+)", read_write(route, "run"))[1])
+        return (processor_ns(route) - before) / count
 
-    run(REPLAY, "prepare")
+    read_write(REPLAY, "prepare")
     run(REPLAY)  # warms the nodes up
     for pair in range(PAIRS):
         ns = {route: run(route) for route in sorted(PORTS, reverse=pair % 2)}

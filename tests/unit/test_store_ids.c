@@ -109,11 +109,12 @@ static int64_t step(struct rig *g, const char *text)
 static void end(struct rig *g, enum sql_step how)
 {
 	struct sql_request head = {.flags = IN_TRANSACTION,
-				   .client = client++,
+				   .client = client,
 				   .transaction = 1,
 				   .sequence = how == SQL_STEP_COMMIT,
 				   .step = how};
 
+	client++;
 	begun = false;
 	assert_int_equal(execute(g, head, NULL), 0);
 }

@@ -113,6 +113,7 @@ int regenerate_run(struct run *run, bool *ret_fresh)
 	struct regenerate g = {0};
 
 	run->start = capture_mark(&ns->capture);
+	/* cppcheck-suppress autoVariables ; it is reset below */
 	run->regenerate = &g;
 	ns->numbering = (struct numbering){0};
 	if (!(r->status = begin(run, &r->err)))

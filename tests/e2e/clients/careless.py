@@ -1,8 +1,8 @@
 """An application that, like Request Tracker, ignores the errors of SELECT and SET, and never retries.
 
-Each transaction opens a ticket and adds a note under the ticket's generated id. Some also draw a number from a
-counter that all share. The oracle is what the clients were told: a transaction is stored whole, with the values
-that it has seen, if and only if its COMMIT succeeded; and no id or number is given twice.
+Each transaction opens a ticket and adds a note under the ticket's generated id. Some also draw a number from
+a counter that all share. The oracle is what the clients were told: a transaction is stored whole, with the
+values that it has seen, if and only if its COMMIT succeeded; and no id or number is given twice.
 """
 import collections
 import contextlib

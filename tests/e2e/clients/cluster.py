@@ -67,7 +67,8 @@ def eventually(function, wanted):
 
 def replays(address):
     """From a proxy's metrics: the number of failed replays for each cause, and for "" that of the others."""
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/metrics") as page:
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://{address}/metrics") as page:
         found = re.findall(r'^drover_proxy_replay\w+(?:{cause="(\w+)"})? (\d+)', page.read().decode(), re.M)
     return {cause: int(count) for cause, count in found}
 

@@ -53,8 +53,8 @@ for statement in careless.SCHEMA:
 routes = {"with replay": [functools.partial(connect, unix_socket=proxy.path)] * 6,
           "without replay": [functools.partial(connect, unix_socket=proxy.path,
                                                init_command="SET drover_transaction_replay = OFF")] * 3,
-          "without the proxy": [functools.partial(connect, host="127.0.0.1", port=cluster.base_port + 4 * node - 1)
-                                for node in (1, 2, 3)]}
+          "without the proxy": [functools.partial(connect, host="127.0.0.1", port=cluster.base_port + offset)
+                                for offset in (3, 7, 11)]}
 clients = {route: [careless.Client(each, f"{SEED} {route} {i}") for i, each in enumerate(connects)]
            for route, connects in routes.items()}
 everyone = sum(clients.values(), [])

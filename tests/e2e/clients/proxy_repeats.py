@@ -118,6 +118,7 @@ def thawed_node():
     sessions = [connect() for _ in commands]
     for session in sessions:
         session.must(f"SELECT * FROM {t}")
+    sessions[-1].must("SET drover_transaction_replay = OFF")  # or the thawed COMMIT could not be told apart
     sessions[-1].must(f"BEGIN; UPDATE {t} SET v = 1 WHERE id = 4")
     old = direct(1)
 

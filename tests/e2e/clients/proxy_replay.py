@@ -126,8 +126,8 @@ def chained():
 def fails_whole(what, s, t):
     unchanged = rows(t)
     check(f"{what} fails whole",
-          [s(f"SELECT * FROM {t}"), s("SET @a = 1"), s(f"SET @b = (SELECT MAX(v) FROM {t})"), s("SAVEPOINT c"),
-           s(f"SELECT * FROM {t}"), s("COMMIT"), s("SELECT @a, @@in_transaction"), rows(t)],
+          [s(f"SELECT * FROM {t}"), s("SET @a = 1"), s(f"SET @b = (SELECT MAX(v) FROM {t})"),
+           s("SAVEPOINT c"), s(f"SELECT * FROM {t}"), s("COMMIT"), s("SELECT @a, @@in_transaction"), rows(t)],
           [1213, 0, 1213, 1213, 1213, 1213, [(1, 0)], unchanged])
 
 
@@ -212,7 +212,8 @@ def killed_node():
     run(("kill", "n1", "--yes"), levels, generated_values, session_state, locks, readers, chained, different,
         prevented)
     check("the metrics count replays, and failures by cause", replays(METRICS),
-          {"": 10, "different": 4, "unrepeatable": 5, "too_large": 1, "turned_off": 1, "expired": 0, "interrupted": 0})
+          {"": 10, "different": 4, "unrepeatable": 5, "too_large": 1, "turned_off": 1,
+           "expired": 0, "interrupted": 0})
 
 
 def new_leader():
@@ -242,7 +243,7 @@ def failure_during_a_replay():
         cluster.run("transfer", 2, "--group", 1)
         boss.must(f"BEGIN; SELECT * FROM {t} WHERE id = 2 FOR UPDATE")
     commit = s.later("COMMIT")
-    eventually(lambda: "WHERE id = 2" in str([row for row in direct(2)("SHOW PROCESSLIST") if row[1] == "app"]),
+    eventually(lambda: any(row[1] == "app" and "id = 2" in str(row) for row in direct(2)("SHOW PROCESSLIST")),
                True)
     cluster.run("kill", "n2", "--yes")
     time.sleep(0.5)
@@ -259,7 +260,8 @@ def commit_in_flight():
     commit = s.later("COMMIT")
     eventually(lambda: rows(t), [(1, 1), (2, 1), (3, 1)])
     cluster.run("kill", "n1", "--yes")
-    check("a committed transaction is not replayed", [commit.result(), rows(t)], [0, [(1, 1), (2, 1), (3, 1)]])
+    check("a committed transaction is not replayed", [commit.result(), rows(t)],
+          [0, [(1, 1), (2, 1), (3, 1)]])
     cluster.run("start", "n1")
     cluster.run("fault", "clear")
 
@@ -272,7 +274,8 @@ def lock_holder():
     waiter = connect().later(f"UPDATE {t} SET v = v * 10 WHERE id = 1")
     eventually(lambda: boss.value("SELECT COUNT(*) FROM system.lock_waits"), 1)
     cluster.run("kill", "n1", "--yes")
-    results = [holder(f"UPDATE {t} SET v = v + 1 WHERE id = 1"), holder("COMMIT"), waiter.result(), rows(t)[0]]
+    results = [holder(f"UPDATE {t} SET v = v + 1 WHERE id = 1"), holder("COMMIT"), waiter.result(),
+               rows(t)[0]]
     # On a busy machine the replay may take longer than the waiter is held back.
     check("a holder and a waiter both go on, or the holder fails whole",
           results in ([1, 0, 1, (1, 10)], [1213, 0, 0, (1, 0)]), True)
@@ -305,7 +308,8 @@ def new_databases():
         cluster.run("kill", "n1", "--yes")
         for result, name in zip(results, made):
             check(f"CREATE DATABASE is completed after a cut of {cut}",
-                  [result.result(), "latin1_bin" in boss.must(f"SHOW CREATE DATABASE {name}")[0][1]], [1, True])
+                  [result.result(), "latin1_bin" in boss.must(f"SHOW CREATE DATABASE {name}")[0][1]],
+                  [1, True])
         cluster.run("start", "n1")
         cluster.run("fault", "clear")
 
