@@ -292,6 +292,13 @@ static bool needs_placing(const struct route *r)
 
 /* --- a table's first use --- */
 
+/* A client's search for the leader also reaches replicas that are offline. It must go on. */
+static bool seeks_leader(const struct job *job)
+{
+	return job->service->replica && !job->local && !(job->asked.flags & SQL_OFFLINE) &&
+	       job->asked.mode != SQL_READ;
+}
+
 static void created(void *ctx, int status, struct slice body)
 {
 	struct route *r = ctx;
@@ -306,6 +313,8 @@ static void created(void *ctx, int status, struct slice body)
 		return;
 	}
 	e.detail = (struct err_detail){0};
+	if (e.code == ERR_UNSUPPORTED && seeks_leader(r->job))
+		e.code = ERR_NOT_LEADER;
 	err_wrap(&e, "cannot create a per-user table at its first use (try again outside a "
 		     "transaction, at a node that reaches the leader)");
 	refuse(r, &e);
