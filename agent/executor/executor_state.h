@@ -220,6 +220,10 @@ bool executor_owes_ranges(const struct executor *s);
 /* When requests that are gathered for an entry will have waited for long enough, in us.
  * *ret_lacks: how many more would be enough. */
 uint64_t executor_begins_us(const struct executor *s, size_t *ret_lacks);
+/* Fails the queued jobs as "not leader". During a handover they wait for the next leader. */
+void executor_redirect_queue(struct executor *s);
+
+/* executor_outcome.c */
 void executor_on_proposed(struct executor *s, struct batch *b, uint64_t index, uint64_t term);
 void executor_lose_leadership(struct executor *s);
 void executor_answer_batch(struct executor *s, struct batch *b);
