@@ -1,309 +1,17 @@
-#include "agent/mysql/wire/proxied.h"
+/* The proxy's messages to a node. */
+#include "agent/mysql/wire/proxied_state.h"
 
-#include "agent/members/users_tickets.h"
-#include "agent/mysql/session/failover.h"
-#include "agent/mysql/session/saved.h"
-#include "agent/mysql/wire/login.h"
-#include "agent/mysql/wire/server_state.h"
-#include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
-#include "agent/request/report/status.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 
-#define KEEP_BYTES 1024
-#define KEY_CHECK_MS 1000
-#define KEY_GRACE_MS 5000	/* for a transaction, since the key may only have been rotated */
-#define CATCH_UP_MS 500		/* a login then goes on with the users that this node knows */
-#define ADVANCES_PER_TURNOVER 4 /* of a namespace's table of clients */
-
-struct proxied {
-	struct conf_user proxy;
-	uint64_t key_valid_ms;		     /* when its key was last found to be a user's */
-	struct buf items, positions, values; /* of the next message */
-
-	/* end_session() clears everything from here on. */
-	struct ticket_keys keys;
-	uint8_t secret[LOGIN_TOKEN_KEY_BYTES]; /* from which they derive */
-	uint64_t secret_checked_ms;
-	struct ticket ticket;		  /* the one that the proxy has */
-	uint64_t ticket_ms;		  /* when this node issued it; 0: it did not */
-	uint64_t known[RELAY_GROUPS_MAX]; /* the positions that the proxy has */
-	uint8_t flags;			  /* of the last RELAY_DONE */
-	bool responds;			  /* the end of a response is yet to be reported */
-	bool notified;			  /* the session waits for RELAY_ACKNOWLEDGE */
-	struct relay_message resume;	  /* points into c->relay */
-	char database[SQL_NAMESPACE_MAX];
-	uint32_t group; /* of that database */
-	/* The session's sequence number, and the node's count of new clients, when the record's
-	 * log indexes were last advanced. */
-	uint64_t advanced_sequence, advanced_clients;
-	struct failover failover;
-	struct saved saved;
-};
-
-static void derive_keys(struct mysql_conn *c, const uint8_t *secret)
-{
-	struct proxied *p = c->proxied;
-
-	memcpy(p->secret, secret, sizeof p->secret);
-	ticket_derive_keys(slice_of(secret, sizeof p->secret),
-			   status_incarnation(c->server->o.service).id, p->proxy.name,
-			   c->session.connection, &p->keys);
-}
-
-/* Follows the secret with which the node seals. Returns whether the keys have changed. */
-static bool update_keys(struct mysql_conn *c)
-{
-	const struct proxied *p = c->proxied;
-	uint8_t secret[LOGIN_TOKEN_KEY_BYTES];
-
-	if (!users_ticket_secret(c->server->o.service->users, TICKET_SEALING, secret) ||
-	    (p->keys.incarnation && memcmp(secret, p->secret, sizeof secret) == 0))
-		return false;
-	derive_keys(c, secret);
-	return true;
-}
-
-static bool has_keys(struct mysql_conn *c)
-{
-	if (!c->proxied->keys.incarnation)
-		update_keys(c);
-	return c->proxied->keys.incarnation != 0;
-}
-
-/* true: the secret was replaced, so the caller must send the ticket and all items again. */
-static bool needs_new_seals(struct mysql_conn *c, uint64_t now_ms)
-{
-	if (clock_elapsed(c->proxied->secret_checked_ms, now_ms) < KEY_CHECK_MS ||
-	    c->proxied->failover.replayable.replaying)
-		return false;
-	c->proxied->secret_checked_ms = now_ms;
-	if (!update_keys(c))
-		return false;
-	saved_touch_all(&c->session);
-	return true;
-}
-
-static bool has_tickets(struct mysql_conn *c)
-{
-	return has_keys(c) && local_feature_on(c->server->o.service, FEATURE_PROXY);
-}
-
-/* --- messages to the proxy --- */
-
-static void put_message(struct mysql_conn *c, struct relay_message m)
-{
-	struct proxied *p = c->proxied;
-
-	m.items = buf_slice(&p->items);
-	m.positions = buf_slice(&p->positions);
-	m.values = buf_slice(&p->values);
-	relay_put(&c->out, &m);
-	if (!buf_ok(&p->items) || !buf_ok(&p->positions) || !buf_ok(&p->values) ||
-	    p->saved.failed || !buf_ok(&c->out))
-		conn_drop(c);
-	buf_trim(&p->values, KEEP_BYTES);
-	buf_trim(&p->items, KEEP_BYTES);
-	buf_clear(&p->positions);
-}
-
-static void put_item(struct mysql_session *s, uint64_t key, struct slice value)
-{
-	struct proxied *p = conn_of(s)->proxied;
-
-	ticket_seal_item(&p->keys, key, value, &p->items);
-}
-
-static bool is_ticket_due(const struct mysql_conn *c, uint64_t now_ms)
-{
-	const struct proxied *p = c->proxied;
-
-	return !p->ticket_ms || clock_elapsed(p->ticket_ms, now_ms) > TICKET_RENEW_S * 1000 ||
-	       (c->phase == PHASE_READY && p->ticket.client != c->session.identity.client);
-}
-
-static void put_ticket(struct mysql_conn *c)
-{
-	struct proxied *p = c->proxied;
-	struct buf value;
-
-	login_describe(c, &p->ticket);
-	p->ticket.until_s = clock_wall_us() / 1000000 + TICKET_VALID_S;
-	p->ticket_ms = clock_mono_ms();
-	p->database[0] = 0; /* it may have been created again in another group */
-	buf_init(&value, KEEP_BYTES);
-	ticket_put(&p->ticket, &value);
-	put_item(&c->session, SAVED_TICKET, buf_slice(&value));
-	p->items.failed |= !buf_ok(&value);
-	buf_done(&value);
-}
-
-static void put_positions(struct mysql_conn *c)
-{
-	const struct service *svc = c->server->o.service;
-	struct proxied *p = c->proxied;
-
-	for (uint32_t group = 0; group < svc->groups_n && has_keys(c); group++) {
-		struct relay_position at = {.group = (uint8_t)group,
-					    .incarnation = p->keys.incarnation,
-					    .index = executor_seen(svc->executors->of[group])};
-		if (at.index <= p->known[group])
-			continue;
-		at.seal = ticket_seal_position(&p->keys, at.group, at.index);
-		relay_position_put(&p->positions, &at);
-		p->known[group] = at.index;
-	}
-}
-
-/* Between commands: advances the record's log indexes, well before a namespace can have forgotten a
- * write after them. Otherwise a failover could not show that the next command has not written.
- * Returns whether it did. */
-static bool advance_record(struct mysql_conn *c)
-{
-	const struct service *svc = c->server->o.service;
-	struct proxied *p = c->proxied;
-	struct failover_record *r = &p->failover.record;
-	uint64_t clients = 0;
-
-	for (uint32_t group = 0; group < svc->groups_n; group++)
-		clients += store_clients_added(executor_store(svc->executors->of[group]));
-	if (r->groups_n && p->advanced_sequence == c->session.identity.sequence &&
-	    clients - p->advanced_clients < svc->conf->sessions / ADVANCES_PER_TURNOVER)
-		return false;
-	p->advanced_sequence = c->session.identity.sequence;
-	p->advanced_clients = clients;
-	r->groups_n = (uint8_t)svc->groups_n;
-	for (uint32_t group = 0; group < svc->groups_n; group++) {
-		uint64_t applied = executor_applied(svc->executors->of[group]);
-		uint64_t seen = executor_seen(svc->executors->of[group]);
-		uint64_t index = applied > seen ? applied : seen;
-		if (r->after[group] < index)
-			r->after[group] = index;
-	}
-	return true;
-}
-
-static uint8_t group_of(struct mysql_conn *c)
-{
-	struct proxied *p = c->proxied;
-	uint64_t id;
-
-	if (strcmp(p->database, c->session.database) != 0) {
-		memcpy(p->database, c->session.database, sizeof p->database);
-		local_namespace(c->server->o.service, slice_str(p->database), &id, &p->group);
-	}
-	return (uint8_t)p->group;
-}
-
-static bool is_pinned(struct mysql_conn *c)
-{
-	return c->session.saved->unfinished_n || failover_is_pinned(&c->session);
-}
-
-static void put_done(struct mysql_conn *c)
-{
-	struct mysql_session *s = &c->session;
-	struct proxied *p = c->proxied;
-	bool tickets = has_tickets(c), logged_in = c->phase == PHASE_READY;
-	bool was_pinned = p->flags & RELAY_PINNED;
-
-	if (tickets && (needs_new_seals(c, s->since_ms) || is_ticket_due(c, s->since_ms)))
-		put_ticket(c);
-	if (tickets && logged_in) {
-		advance_record(c);
-		p->saved.splits_variables = local_feature_on(c->server->o.service, FEATURE_REPLAY);
-		if (p->failover.replayable.replaying)
-			saved_put_record(s);
-		else
-			saved_put_all(s);
-	}
-	put_positions(c);
-	p->flags = (logged_in ? RELAY_LOGGED_IN : 0) |
-		   (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
-		   (!tickets || is_pinned(c) ? RELAY_PINNED : 0);
-	if (!logged_in && login_needs_proxy_tls(c))
-		p->flags |= RELAY_OFFER_TLS;
-	enum relay_replay replay =
-		replayable_end_command(s, was_pinned || p->flags & RELAY_PINNED, &p->values);
-	ticket_seal_values(&p->keys, &p->values);
-	put_message(c, (struct relay_message){.kind = RELAY_DONE,
-					      .flags = p->flags,
-					      .replay = replay,
-					      .group = group_of(c)});
-}
-
-static void put_record(struct mysql_conn *c, enum relay_kind kind, uint8_t flags)
-{
-	if (c->proxied->ticket_ms)
-		saved_put_record(&c->session);
-	put_message(c, (struct relay_message){.kind = kind, .flags = flags});
-}
-
-void proxied_report(struct mysql_conn *c)
-{
-	struct mysql_session *s = &c->session;
-	struct proxied *p = c->proxied;
-
-	if (s->state == SESSION_NOTIFIES && !p->notified) {
-		p->notified = true;
-		put_record(c, RELAY_NOTICE, 0);
-	}
-	if (!p->responds || s->state != SESSION_IDLE || (s->load && !s->closing))
-		return;
-	p->responds = false;
-	if (s->closing) {
-		put_positions(c);
-		put_message(c, (struct relay_message){.kind = RELAY_CLOSED});
-	} else if (c->phase != PHASE_READY) {
-		put_message(c, (struct relay_message){.kind = RELAY_MORE});
-	} else {
-		failover_command_ended(s);
-		put_done(c);
-	}
-}
-
-void proxied_request_file(struct mysql_conn *c)
-{
-	failover_prepare_load(&c->session);
-	/* The client gets the results of earlier statements, but the items lack their effects. */
-	put_record(c, RELAY_FILE, c->proxied->failover.several ? RELAY_PINNED : 0);
-}
-
-bool proxied_renew(struct mysql_conn *c)
-{
-	const struct proxied *p = c->proxied;
-
-	if (c->phase != PHASE_READY || c->session.closing || !p->ticket_ms)
-		return false;
-	bool reseals = !p->responds && needs_new_seals(c, clock_mono_ms());
-	bool advances = !p->responds && advance_record(c);
-	if (!reseals && !advances && !is_ticket_due(c, clock_mono_ms()))
-		return false;
-	put_ticket(c);
-	if (reseals)
-		saved_put_all(&c->session);
-	else if (advances)
-		saved_put_record(&c->session);
-	put_message(c, (struct relay_message){.kind = RELAY_RENEWAL});
-	return true;
-}
-
-bool proxied_report_loss(struct mysql_conn *c)
-{
-	bool is_idle = c->phase == PHASE_READY && !c->session.closing && !c->proxied->responds;
-	enum relay_replay news = is_idle ? replayable_check(&c->session) : RELAY_REPLAY_NONE;
-
-	if (news)
-		put_message(c, (struct relay_message){.kind = RELAY_RENEWAL, .replay = news});
-	return news != RELAY_REPLAY_NONE;
-}
+#define KEY_GRACE_MS 5000 /* for a transaction, since the key may only have been rotated */
+#define CATCH_UP_MS 500	  /* a login then goes on with the users that this node knows */
 
 /* kind: RELAY_CLOSED or RELAY_UNAVAILABLE. */
 static void refuse(struct mysql_conn *c, enum relay_kind kind, const char *why)
 {
-	put_message(c, (struct relay_message){.kind = kind, .text = slice_str(why)});
+	proxied_put_message(c, (struct relay_message){.kind = kind, .text = slice_str(why)});
 	c->session.closing = true;
 }
 
@@ -335,7 +43,7 @@ static void become_spare(struct mysql_conn *c)
 	c->charsets = (struct charsets){0};
 	c->phase = PHASE_SPARE;
 	c->login_since_ms = clock_mono_ms();
-	put_message(c, (struct relay_message){.kind = RELAY_READY});
+	proxied_put_message(c, (struct relay_message){.kind = RELAY_READY});
 }
 
 bool proxied_hello(struct mysql_conn *c, struct slice payload)
@@ -358,7 +66,7 @@ bool proxied_hello(struct mysql_conn *c, struct slice payload)
 	} else {
 		c->proxied->proxy = user;
 		buf_init(&c->proxied->items, RELAY_BYTES_MAX);
-		buf_init(&c->proxied->positions, KEEP_BYTES);
+		buf_init(&c->proxied->positions, PROXIED_KEEP_BYTES);
 		buf_init(&c->proxied->values, RELAY_BYTES_MAX);
 		packet_in_init(&c->relay, RELAY_BYTES_MAX);
 		c->expects_relay = true;
@@ -382,7 +90,7 @@ static void take_positions(struct mysql_conn *c, struct slice positions)
 	struct proxied *p = c->proxied;
 	struct relay_position at;
 
-	for (struct rd r = rd_of(positions); relay_position_next(&r, &at) && has_keys(c);) {
+	for (struct rd r = rd_of(positions); relay_position_next(&r, &at) && proxied_has_keys(c);) {
 		if (at.index <= p->known[at.group] ||
 		    at.seal != ticket_seal_position(&p->keys, at.group, at.index))
 			continue;
@@ -400,7 +108,7 @@ static void await_login(struct mysql_session *s, const struct err *failure)
 	c->packets.number = c->proxied->resume.kind ? 1 : 0;
 	if (!c->proxied->resume.kind)
 		login_greet(c);
-	put_done(c);
+	proxied_put_done(c);
 }
 
 /* The account may have just been created through the same proxy. */
@@ -417,7 +125,7 @@ static void taken_over(struct mysql_session *s, const struct err *failure)
 	if (failure)
 		refuse(conn_of(s), RELAY_UNAVAILABLE, failure->text);
 	else
-		put_done(conn_of(s));
+		proxied_put_done(conn_of(s));
 }
 
 /* All but the first, which is the ticket. */
@@ -469,7 +177,7 @@ static bool open_ticket(struct mysql_conn *c, struct slice sealed)
 
 	for (unsigned i = 0; i < n; i++) {
 		struct slice value = sealed;
-		derive_keys(c, secrets[i]);
+		proxied_derive_keys(c, secrets[i]);
 		if (!ticket_open_item(&p->keys, SAVED_TICKET, &value))
 			continue;
 		/* This node, or the one that sealed the ticket, uses the new secret. */
@@ -487,7 +195,7 @@ static void resume(struct mysql_conn *c, const struct relay_message *m)
 	struct slice value;
 	uint64_t key;
 
-	if (!has_tickets(c)) {
+	if (!proxied_has_tickets(c)) {
 		refuse(c, RELAY_UNAVAILABLE, "it has not caught up with the cluster");
 	} else if (!relay_item_next(&r, &key, &value) || !open_ticket(c, value)) {
 		refuse(c, RELAY_CLOSED, "its ticket is not valid in this cluster");
@@ -511,14 +219,14 @@ static bool refuse_old_key(struct mysql_conn *c)
 	uint64_t now_ms = clock_mono_ms();
 	struct conf_user user;
 
-	if (now_ms - p->key_valid_ms < KEY_CHECK_MS)
+	if (now_ms - p->key_valid_ms < PROXIED_KEY_CHECK_MS)
 		return false;
 	if (users_find(c->server->o.service->users, p->proxy.name, &user) &&
 	    memcmp(user.key, p->proxy.key, sizeof user.key) == 0) {
 		p->key_valid_ms = now_ms;
 		return false;
 	}
-	if ((s->in_transaction || is_pinned(c)) && now_ms - p->key_valid_ms < KEY_GRACE_MS)
+	if ((s->in_transaction || proxied_is_pinned(c)) && now_ms - p->key_valid_ms < KEY_GRACE_MS)
 		return false;
 	refuse(c, RELAY_UNAVAILABLE, "the proxy's key has been revoked or replaced");
 	return true;
@@ -534,7 +242,7 @@ static void begin_session(struct mysql_conn *c, const struct relay_message *m)
 	s->connection = RELAY_ID_FIRST + m->connection % RELAY_ID_FIRST;
 	s->failover = &p->failover;
 	s->saved = &p->saved;
-	saved_init(s->saved, put_item);
+	saved_init(s->saved, proxied_put_item);
 	replayable_init(&p->failover.replayable, m->flags & RELAY_REPLAYS);
 	session_new_command(s);
 	conn_begin_login(c);
@@ -562,7 +270,7 @@ static void rewind_session(struct mysql_conn *c, struct slice items)
 	bool restored = restore_items(c, items);
 	replayable_begin(&c->session, r->transaction == FAILOVER_EMPTY, restored);
 	*r = present;
-	put_done(c);
+	proxied_put_done(c);
 }
 
 static void take_replay(struct mysql_conn *c, struct relay_message *m)
@@ -574,7 +282,7 @@ static void take_replay(struct mysql_conn *c, struct relay_message *m)
 		replayable_expect(&c->session, valid ? &m->values : NULL);
 	} else {
 		replayable_finish(&c->session);
-		put_done(c);
+		proxied_put_done(c);
 	}
 }
 
