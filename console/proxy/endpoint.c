@@ -1,6 +1,6 @@
 #include "console/proxy/endpoint.h"
 
-#include "console/proxy/handshake.h"
+#include "common/tls/handshake.h"
 
 #include <errno.h>
 #include <mbedtls/error.h>

@@ -1,8 +1,8 @@
 #include "agent/mysql/wire/secure.h"
 
 #include "common/log.h"
-#include "common/thread.h"
 #include "common/tls/former.h"
+#include "common/tls/handshake.h"
 #include "common/tls/server.h"
 
 #include <errno.h>
@@ -28,13 +28,10 @@ struct secure_port {
 	struct timespec stamps[FILES];
 	unsigned failures;
 	struct tls_server *now;
-	pthread_mutex_t lock; /* guards `now`, and the queue, which has no session twice */
-	pthread_cond_t filled;
-	struct secure *first, **last;
+	pthread_mutex_t lock; /* guards `now` */
 };
 
 struct secure {
-	struct secure_port *port;
 	struct tls_server *credentials;
 	mbedtls_ssl_context ssl;
 	int fd;
@@ -44,8 +41,7 @@ struct secure {
 	size_t raw_at;
 	bool drained; /* the socket is empty; epoll reports new data */
 	size_t owed;  /* mbedTLS must be called again with the same bytes; 0: no */
-	/* Used by the queue. */
-	struct secure *next;
+	struct handshake handshake;
 	void (*done)(void *ctx);
 	void *ctx;
 };
@@ -131,62 +127,39 @@ bool secure_port_certified(const struct secure_port *p)
 
 /* --- handshakes --- */
 
-static void shake(struct secure *s)
+static void shaken(void *session)
 {
-	s->drained = false;
-	int rv = mbedtls_ssl_handshake(&s->ssl);
+	struct secure *s = session;
+	int rv = s->handshake.result;
+
 	if (rv == 0) {
 		s->state = SECURE_OPEN;
 	} else if (rv != MBEDTLS_ERR_SSL_WANT_READ && rv != MBEDTLS_ERR_SSL_WANT_WRITE) {
 		s->state = SECURE_FAILED;
 		s->why = tls_server_explain(rv);
 	}
-}
-
-static void *run(void *port)
-{
-	struct secure_port *p = port;
-
-	for (;;) {
-		pthread_mutex_lock(&p->lock);
-		while (!p->first)
-			pthread_cond_wait(&p->filled, &p->lock);
-		struct secure *s = p->first;
-		p->first = s->next;
-		if (!p->first)
-			p->last = &p->first;
-		pthread_mutex_unlock(&p->lock);
-		shake(s);
-		s->done(s->ctx);
-	}
-	return NULL;
+	s->done(s->ctx);
 }
 
 void secure_shake(struct secure *s, void (*done)(void *ctx), void *ctx)
 {
-	struct secure_port *p = s->port;
-
 	s->done = done;
 	s->ctx = ctx;
-	s->next = NULL;
-	pthread_mutex_lock(&p->lock);
-	*p->last = s;
-	p->last = &s->next;
-	pthread_cond_signal(&p->filled);
-	pthread_mutex_unlock(&p->lock);
+	s->drained = false;
+	s->handshake = (struct handshake){
+		.ssl = &s->ssl, .done = shaken, .ctx = s, .result = MBEDTLS_ERR_SSL_ALLOC_FAILED};
+	if (!handshake_step(&s->handshake))
+		shaken(s);
 }
 
 int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf, struct err *e)
 {
 	struct secure_port *p = calloc(1, sizeof *p);
-	pthread_t thread;
 
 	if (!p)
 		return err_set(e, ERR_NOMEM, "no memory for TLS");
 	p->conf = conf;
-	p->last = &p->first;
 	pthread_mutex_init(&p->lock, NULL);
-	pthread_cond_init(&p->filled, NULL);
 	snprintf(p->paths[0], sizeof p->paths[0], "%s/mysql.crt", conf->dir);
 	snprintf(p->paths[1], sizeof p->paths[1], "%s/mysql.key", conf->dir);
 	snprintf(p->paths[2], sizeof p->paths[2], "%s", conf->tls.cert);
@@ -194,11 +167,8 @@ int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf
 	snprintf(p->paths[4], sizeof p->paths[4], "%s/" FORMER_CERT, conf->dir);
 	stamp(p, p->stamps);
 	int rc = load_certificate(&p->now, p, e);
-	if (rc == 0)
-		rc = thread_spawn(&thread, "mysql-tls", run, p, e);
 	if (rc)
 		return rc; /* the process exits */
-	pthread_detach(thread);
 	*ret_port = p;
 	return 0;
 }
@@ -255,7 +225,6 @@ struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead)
 
 	if (!s)
 		return NULL;
-	s->port = p;
 	s->fd = fd;
 	pthread_mutex_lock(&p->lock);
 	s->credentials = tls_server_ref(p->now);

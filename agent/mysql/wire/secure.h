@@ -39,7 +39,7 @@ struct slice secure_port_certificate(const struct secure_port *p); /* likewise, 
 struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead);
 void secure_free(struct secure *s);
 
-/* Continues the handshake on the port's thread, which owns the session until it calls done(ctx). */
+/* Continues the handshake on another thread, which owns the session until it calls done(ctx). */
 void secure_shake(struct secure *s, void (*done)(void *ctx), void *ctx);
 enum secure_state {
 	SECURE_SHAKING, /* waits for data from the client */

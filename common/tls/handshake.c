@@ -1,4 +1,4 @@
-#include "console/proxy/handshake.h"
+#include "common/tls/handshake.h"
 
 #include "common/thread.h"
 
@@ -42,17 +42,18 @@ static void *run(void *unused)
 
 bool handshake_step(struct handshake *h)
 {
-	if (!queue.started && thread_spawn(NULL, "proxy-tls", run, NULL, NULL))
-		return false;
-	queue.started = true;
 	pthread_mutex_lock(&queue.lock);
-	h->busy = true;
-	h->next = NULL;
-	*queue.last = h;
-	queue.last = &h->next;
-	pthread_cond_broadcast(&queue.changed);
+	bool started = queue.started || thread_spawn(NULL, "mysql-tls", run, NULL, NULL) == 0;
+
+	if (started) {
+		queue.started = h->busy = true;
+		h->next = NULL;
+		*queue.last = h;
+		queue.last = &h->next;
+		pthread_cond_broadcast(&queue.changed);
+	}
 	pthread_mutex_unlock(&queue.lock);
-	return true;
+	return started;
 }
 
 void handshake_cancel(struct handshake *h)

@@ -1,12 +1,12 @@
-/* The thread that computes the TLS handshakes of the proxy's clients. Each takes milliseconds, for
- * which the event loop would otherwise delay all sessions.
+/* The thread that computes the TLS handshakes of MySQL clients. Each takes milliseconds, for which
+ * an event loop would otherwise delay all its sessions.
  *
- * The thread does no I/O and never waits for a client. Its queue has each connection at most once.
+ * The callbacks of `ssl` must not wait. The queue has each connection at most once.
  *
- * Threads: the event loop.
+ * Threads: any, but one for each handshake.
  */
-#ifndef DROVER_CONSOLE_PROXY_HANDSHAKE_H
-#define DROVER_CONSOLE_PROXY_HANDSHAKE_H
+#ifndef DROVER_COMMON_TLS_HANDSHAKE_H
+#define DROVER_COMMON_TLS_HANDSHAKE_H
 
 #include "common/tls/mbed.h"
 
