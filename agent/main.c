@@ -125,8 +125,6 @@ static void forbid_core_dumps(void)
 	}
 }
 
-_Static_assert(LOGIN_PASSWORDS == AUTH_PASSWORDS, "find_login() copies them");
-
 /* Implements find of auth_users. */
 static bool find_login(void *ctx, const char *name, struct auth_user *ret_user)
 {
@@ -136,15 +134,7 @@ static bool find_login(void *ctx, const char *name, struct auth_user *ret_user)
 	if (!users_login(node->service.users, slice_str(name), &login))
 		return false;
 	*ret_user = (struct auth_user){.role = login.role, .passwords_n = login.passwords_n};
-	for (unsigned i = 0; i < login.passwords_n; i++) {
-		const struct login_hashes *from = &login.hashes[i];
-		struct auth_hashes *to = &ret_user->passwords[i];
-		to->has_native = from->has_native;
-		to->has_sha2 = from->has_sha2;
-		memcpy(to->native, from->native, sizeof to->native);
-		memcpy(to->sha2, from->sha2, sizeof to->sha2);
-	}
-	auth_use(ret_user, 0);
+	memcpy(ret_user->passwords, login.hashes, sizeof ret_user->passwords);
 	return true;
 }
 

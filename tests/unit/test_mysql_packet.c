@@ -133,39 +133,39 @@ static void a_login_is_read(void **state)
 static void only_the_password_s_holder_can_prove_it(void **state)
 {
 	const uint8_t *salt = (const uint8_t *)"abcdefghijklmnopqrst";
-	struct auth_user user = {.has_native = true, .has_sha2 = true};
+	struct auth_user user = {.passwords_n = 2,
+				 .passwords = {[1] = {.has_native = true, .has_sha2 = true}}};
+	struct login_hashes *h = &user.passwords[1];
 	uint8_t first[32], mask[32], both[52], proof[32];
 
 	(void)state;
 	sha1(slice_str("secret"), first);
-	sha1(slice_of(first, 20), user.native);
+	sha1(slice_of(first, 20), h->native);
 	memcpy(both, salt, 20);
-	memcpy(both + 20, user.native, 20);
+	memcpy(both + 20, h->native, 20);
 	sha1(slice_of(both, 40), mask);
 	for (int i = 0; i < 20; i++)
 		proof[i] = first[i] ^ mask[i];
-	assert_true(auth_check(&user, AUTH_NATIVE, salt, slice_of(proof, 20)));
+	assert_true(auth_check(h, AUTH_NATIVE, salt, slice_of(proof, 20)));
 	proof[3] ^= 1;
-	assert_false(auth_check(&user, AUTH_NATIVE, salt, slice_of(proof, 20)));
-	assert_false(auth_check(&user, AUTH_NATIVE, salt, slice_of(proof, 0)));
+	assert_false(auth_check(h, AUTH_NATIVE, salt, slice_of(proof, 20)));
+	assert_false(auth_check(h, AUTH_NATIVE, salt, slice_of(proof, 0)));
 
 	crypto_hash_sha256(first, (const uint8_t *)"secret", 6);
-	crypto_hash_sha256(user.sha2, first, 32);
-	memcpy(both, user.sha2, 32);
+	crypto_hash_sha256(h->sha2, first, 32);
+	memcpy(both, h->sha2, 32);
 	memcpy(both + 32, salt, 20);
 	crypto_hash_sha256(mask, both, sizeof both);
 	for (int i = 0; i < 32; i++)
 		proof[i] = first[i] ^ mask[i];
-	assert_true(auth_check(&user, AUTH_SHA2, salt, slice_of(proof, 32)));
-	assert_false(auth_check(&user, AUTH_NATIVE, salt, slice_of(proof, 32)));
-	user.passwords_n = 2;
-	user.passwords[1].has_sha2 = true;
-	memcpy(user.passwords[1].sha2, user.sha2, sizeof user.sha2);
+	assert_true(auth_check(h, AUTH_SHA2, salt, slice_of(proof, 32)));
+	assert_false(auth_check(h, AUTH_NATIVE, salt, slice_of(proof, 32)));
+	assert_ptr_equal(auth_choose(&user, AUTH_SHA2, salt, slice_of(proof, 32)), h);
 	assert_true(auth_check_password(&user, slice_str("secret")));
 	assert_false(auth_check_password(&user, slice_str("Secret")));
 	assert_false(auth_check_password(&user, slice_str("")));
-	user.has_sha2 = user.passwords[1].has_sha2 = false;
-	assert_false(auth_check(&user, AUTH_SHA2, salt, slice_of(proof, 32)));
+	h->has_sha2 = false;
+	assert_false(auth_check(h, AUTH_SHA2, salt, slice_of(proof, 32)));
 	assert_false(auth_check_password(&user, slice_str("secret")));
 }
 

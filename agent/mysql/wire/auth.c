@@ -42,37 +42,27 @@ static bool check_sha2(const uint8_t *stored, const uint8_t *salt, struct slice 
 	return sodium_memcmp(again, stored, sizeof again) == 0;
 }
 
-bool auth_check(const struct auth_user *user, const char *plugin, const uint8_t *salt,
+bool auth_check(const struct login_hashes *h, const char *plugin, const uint8_t *salt,
 		struct slice proof)
 {
 	if (strcmp(plugin, AUTH_SHA2) == 0)
-		return user->has_sha2 && check_sha2(user->sha2, salt, proof);
-	return user->has_native && check_native(user->native, salt, proof);
+		return h->has_sha2 && check_sha2(h->sha2, salt, proof);
+	return h->has_native && check_native(h->native, salt, proof);
 }
 
-void auth_use(struct auth_user *user, unsigned which)
+const struct login_hashes *auth_choose(const struct auth_user *user, const char *plugin,
+				       const uint8_t *salt, struct slice proof)
 {
-	const struct auth_hashes *h = &user->passwords[which];
-
-	user->has_native = h->has_native;
-	user->has_sha2 = h->has_sha2;
-	memcpy(user->native, h->native, sizeof user->native);
-	memcpy(user->sha2, h->sha2, sizeof user->sha2);
-}
-
-void auth_choose(struct auth_user *user, const char *plugin, const uint8_t *salt,
-		 struct slice proof)
-{
-	unsigned undecided = 0;
+	const struct login_hashes *undecided = user->passwords;
 
 	for (unsigned i = 0; i < user->passwords_n; i++) {
-		auth_use(user, i);
-		if (auth_check(user, plugin, salt, proof))
-			return;
-		if (!user->has_native || !user->has_sha2)
-			undecided = i;
+		const struct login_hashes *h = &user->passwords[i];
+		if (auth_check(h, plugin, salt, proof))
+			return h;
+		if (!h->has_native || !h->has_sha2)
+			undecided = h;
 	}
-	auth_use(user, undecided);
+	return undecided;
 }
 
 bool auth_is_proof(const char *plugin, struct slice proof)
@@ -135,14 +125,14 @@ struct slice auth_decrypt(struct slice message, const uint8_t *salt, uint8_t spa
 	return slice_of(space, n);
 }
 
-void auth_vouch(const struct auth_user *user, const uint8_t *salt, const uint8_t *print,
+void auth_vouch(const struct login_hashes *h, const uint8_t *salt, const uint8_t *print,
 		char *ret_text)
 {
 	crypto_hash_sha256_state state;
 	uint8_t hash[32];
 
 	crypto_hash_sha256_init(&state);
-	crypto_hash_sha256_update(&state, user->native, sizeof user->native);
+	crypto_hash_sha256_update(&state, h->native, sizeof h->native);
 	crypto_hash_sha256_update(&state, salt, PACKET_SALT_BYTES);
 	crypto_hash_sha256_update(&state, print, 32);
 	crypto_hash_sha256_final(&state, hash);

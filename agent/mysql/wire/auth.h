@@ -7,27 +7,16 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_AUTH_H
 #define DROVER_AGENT_MYSQL_WIRE_AUTH_H
 
-#include "common/link.h"
+#include "agent/members/users.h"
 #include "common/mysql/packet.h"
 
 #define AUTH_NATIVE "mysql_native_password"
 #define AUTH_SHA2 "caching_sha2_password"
 
-#define AUTH_PASSWORDS 2
-
-struct auth_hashes {
-	bool has_native, has_sha2;
-	uint8_t native[20], sha2[32];
-};
-
 struct auth_user {
 	enum link_role role;
 	unsigned passwords_n;
-	struct auth_hashes passwords[AUTH_PASSWORDS]; /* the primary one first */
-	/* Of the password with which the login goes on: */
-	bool has_native, has_sha2;
-	uint8_t native[20]; /* SHA1(SHA1(password)) */
-	uint8_t sha2[32];   /* SHA256(SHA256(password)) */
+	struct login_hashes passwords[LOGIN_PASSWORDS]; /* the primary one first */
 };
 
 struct auth_users {
@@ -36,15 +25,14 @@ struct auth_users {
 	void *ctx;
 };
 
-void auth_use(struct auth_user *user, unsigned which);
-/* Uses the password that the proof matches; else one that it cannot rule out, because that lacks a
- * hash; else the primary one. */
-void auth_choose(struct auth_user *user, const char *plugin, const uint8_t *salt,
-		 struct slice proof);
+/* Returns the password that the proof matches; else one that it cannot rule out, because that lacks
+ * a hash; else the primary one. */
+const struct login_hashes *auth_choose(const struct auth_user *user, const char *plugin,
+				       const uint8_t *salt, struct slice proof);
 
-/* Does the proof, made with this salt, match the user's password? An empty proof means an empty
+/* Does the proof, made with this salt, match the password? An empty proof means an empty
  * password, which no user has. */
-bool auth_check(const struct auth_user *user, const char *plugin, const uint8_t *salt,
+bool auth_check(const struct login_hashes *h, const char *plugin, const uint8_t *salt,
 		struct slice proof);
 
 /* Does `proof` have the form that the plugin uses? */
@@ -64,7 +52,7 @@ struct slice auth_decrypt(struct slice message, const uint8_t *salt, uint8_t spa
  * it, and only for this certificate. Clients check it after a login with AUTH_NATIVE. print:
  * SHA-256 of the certificate. */
 #define AUTH_VOUCH_MAX 66
-void auth_vouch(const struct auth_user *user, const uint8_t *salt, const uint8_t *print,
+void auth_vouch(const struct login_hashes *h, const uint8_t *salt, const uint8_t *print,
 		char *ret_text);
 
 #endif

@@ -202,25 +202,24 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	const char *name = c->session.user;
 	struct auth_user user;
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
-
-	if (known)
-		auth_choose(&user, c->plugin, c->salt, proof);
+	const struct login_hashes *h = known ? auth_choose(&user, c->plugin, c->salt, proof) : NULL;
 	/* An earlier node may have requested the password, which this one happens to remember. */
-	bool needs_password = known && !user.has_native && c->repeats_login;
+	bool needs_password = known && !h->has_native && c->repeats_login;
+
 	if (!known && may_be_anonymous(c, proof.n > 1)) {
 		session_claim(c->session.listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
-	} else if (known && !sha2 && !user.has_native) {
+	} else if (known && !sha2 && !h->has_native) {
 		switch_plugin(c, AUTH_SHA2);
-	} else if (known && sha2 && user.has_native && !user.has_sha2) {
+	} else if (known && sha2 && h->has_native && !h->has_sha2) {
 		switch_plugin(c, AUTH_NATIVE);
 	} else if (!auth_is_proof(c->plugin, proof)) {
 		ask_password(c);
-	} else if (known && !needs_password && auth_check(&user, c->plugin, c->salt, proof)) {
+	} else if (known && !needs_password && auth_check(h, c->plugin, c->salt, proof)) {
 		if (certificate_print(c) && !sha2)
-			auth_vouch(&user, c->salt, certificate_print(c), c->session.info);
+			auth_vouch(h, c->salt, certificate_print(c), c->session.info);
 		admit(c, name, user.role, sha2);
-	} else if (known && !user.has_native && proof.n > 1) {
+	} else if (known && !h->has_native && proof.n > 1) {
 		/* Only the password itself can be checked against its imported hash. */
 		c->phase = PHASE_PASSWORD;
 		put_step(c, SHA2_WANTS_PASSWORD);
@@ -303,13 +302,13 @@ void login_variables(struct mysql_conn *c)
 /* false: the name is not from RPC_LOGIN. */
 static bool take_key_login(struct mysql_conn *c, const char *name, struct slice proof)
 {
-	struct auth_user user = {.has_native = true};
+	struct login_hashes h = {.has_native = true};
 	struct key_login login;
 
 	if (c->proxied || !key_logins_take(c->server->o.service->key_logins, name, &login))
 		return false;
-	memcpy(user.native, login.native, sizeof user.native);
-	if (auth_check(&user, AUTH_NATIVE, c->salt, proof)) {
+	memcpy(h.native, login.native, sizeof h.native);
+	if (auth_check(&h, AUTH_NATIVE, c->salt, proof)) {
 		snprintf(c->session.account, sizeof c->session.account, "%s", login.admin.name);
 		session_claim_key(c->session.listed, &login.admin);
 		admit(c, login.admin.name, login.admin.role, false);
