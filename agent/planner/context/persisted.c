@@ -12,17 +12,9 @@
 /* Returns the variable under whose name the value is stored; NULL: there is none. */
 static const struct setting *stored_as(struct slice name)
 {
-	static const char *const aliases[][2] = {{"tx_isolation", "transaction_isolation"},
-						 {"tx_read_only", "transaction_read_only"},
-						 {"wsrep_sync_wait", "drover_read_consistency"}};
-	const struct setting *s;
+	const struct setting *s = setting_named(name);
 
-	for (size_t i = 0; i < sizeof aliases / sizeof aliases[0]; i++)
-		if (slice_is(name, aliases[i][0]))
-			return setting_find(aliases[i][1]);
-	for (size_t i = 0; (s = setting_at(i)) && !slice_is(name, s->name);)
-		i++;
-	return s;
+	return s ? setting_preferred(s) : NULL;
 }
 
 static int check_name(const struct setting *s, struct err *e)

@@ -250,6 +250,37 @@ const struct setting *setting_find(const char *name)
 	return NULL;
 }
 
+/* The preferred name is the second. */
+static const char *const aliases[][2] = {{"tx_isolation", "transaction_isolation"},
+					 {"tx_read_only", "transaction_read_only"},
+					 {"wsrep_sync_wait", "drover_read_consistency"}};
+#define ALIASES_N (sizeof aliases / sizeof aliases[0])
+
+const char *setting_alias(const char *name)
+{
+	for (size_t i = 0; i < ALIASES_N; i++)
+		for (size_t k = 0; k < 2; k++)
+			if (strcmp(name, aliases[i][k]) == 0)
+				return aliases[i][!k];
+	return NULL;
+}
+
+const struct setting *setting_preferred(const struct setting *s)
+{
+	for (size_t i = 0; i < ALIASES_N; i++)
+		if (strcmp(s->name, aliases[i][0]) == 0)
+			return setting_find(aliases[i][1]);
+	return s;
+}
+
+const struct setting *setting_named(struct slice name)
+{
+	for (size_t i = 0; i < SETTINGS_N; i++)
+		if (slice_is(name, settings[i].name))
+			return &settings[i];
+	return NULL;
+}
+
 const struct setting *setting_at(size_t i)
 {
 	return i < SETTINGS_N ? &settings[i] : NULL;

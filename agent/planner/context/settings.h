@@ -34,6 +34,12 @@ struct setting {
 
 /* NULL: there is none of that name, which is in lower case. */
 const struct setting *setting_find(const char *name);
+/* The same in any case, and slower. */
+const struct setting *setting_named(struct slice name);
+/* The variable's other name; NULL: it has none. */
+const char *setting_alias(const char *name);
+/* Of a variable's two names, the one that MySQL or drover prefers. */
+const struct setting *setting_preferred(const struct setting *s);
 /* The i-th, sorted by name; NULL after the last. */
 const struct setting *setting_at(size_t i);
 /* The position of a value of a SETTING_WORD, from 0. */

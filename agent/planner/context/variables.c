@@ -246,24 +246,10 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 	return 0;
 }
 
-/* NULL: the variable has no other name. */
-static const char *alias_of(const char *name)
-{
-	static const char *const pairs[][2] = {{"tx_isolation", "transaction_isolation"},
-					       {"tx_read_only", "transaction_read_only"},
-					       {"wsrep_sync_wait", "drover_read_consistency"}};
-
-	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++)
-		for (size_t k = 0; k < 2; k++)
-			if (strcmp(name, pairs[i][k]) == 0)
-				return pairs[i][!k];
-	return NULL;
-}
-
 /* Variables that tell the same, or a part of it. */
 static int keep_in_step(struct variables *v, const char *name, struct slice text, struct err *e)
 {
-	const char *alias = alias_of(name);
+	const char *alias = setting_alias(name);
 	const struct my_collation *c = NULL;
 
 	if (strcmp(name, "wsrep_sync_wait") == 0)
@@ -428,7 +414,7 @@ static void forget(struct variables *v, const char *name)
 void variables_unset(struct variables *v, const char *name)
 {
 	forget(v, name);
-	forget(v, alias_of(name));
+	forget(v, setting_alias(name));
 	if (strcmp(name, "collation_connection") == 0)
 		v->named_collation = 0;
 	settle(v);

@@ -8,6 +8,7 @@
 #include "common/sqlite/message.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 /* The size of a range. A type's largest value divided by SHARE limits it too. */
 #define AHEAD_MIN 4
@@ -27,16 +28,6 @@ struct id_range {
 	int64_t counter; /* for ranges_after_define() */
 };
 
-static int64_t smaller(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
-
-static int64_t larger(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
 static uint64_t key_of(uint64_t table)
 {
 	return table >> 2 | RECORD_RANGE_KEY_MIN;
@@ -53,7 +44,7 @@ static struct id_range *find(const struct id_ranges *x, uint64_t table)
 static void set_ceiling(struct namespace *ns, struct id_range *range, int64_t ceiling)
 {
 	range->ceiling = ceiling;
-	range->safe = smaller(range->safe, ceiling);
+	range->safe = MIN(range->safe, ceiling);
 	range->stamp = 0;
 	ns->ranges.due = ns->store->ranges_due = true;
 }
@@ -265,10 +256,10 @@ static void extend(const struct transaction *t, struct id_range *range)
 {
 	if (!range->limit)
 		range->limit = limit_of(t->ns, range->name);
-	int64_t ahead = range->ahead ? smaller(2 * range->ahead, AHEAD_MAX) : AHEAD_FIRST;
-	ahead = smaller(larger(ahead, (int64_t)t->rows), larger(range->limit / SHARE, AHEAD_MIN));
+	int64_t ahead = range->ahead ? MIN(2 * range->ahead, AHEAD_MAX) : AHEAD_FIRST;
+	ahead = MIN(MAX(ahead, (int64_t)t->rows), MAX(range->limit / SHARE, AHEAD_MIN));
 	/* A failover must not use up the type's last numbers. */
-	range->ahead = smaller(ahead, larger(range->limit - range->used, 0) / 4);
+	range->ahead = MIN(ahead, MAX(range->limit - range->used, 0) / 4);
 	set_ceiling(t->ns, range, range->used + range->ahead);
 }
 
@@ -288,7 +279,7 @@ int ranges_cover(struct transaction *t, struct store_request *r, struct err *e)
 			return err_set(e, ERR_NOMEM, "no memory for AUTO_INCREMENT numbers");
 		if (range->stamp && range->stamp <= ns->transactions.history.committed)
 			range->safe = range->ceiling;
-		range->used = larger(range->used, span.last);
+		range->used = MAX(range->used, span.last);
 		if (range->used > range->ceiling - range->ahead / 2)
 			extend(t, range);
 		if (span.last <= range->safe)
