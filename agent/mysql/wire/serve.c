@@ -514,8 +514,9 @@ static void check_sessions(struct mysql_loop *l)
 	if (l->server->leaves)
 		leave(l, now_ms);
 	wake_sleepers(l, now_ms);
-	if (now_ms - l->swept_ms >= SWEEP_MS) {
+	if (now_ms - l->swept_ms >= SWEEP_MS || l->terms != l->server->terms) {
 		l->swept_ms = now_ms;
+		l->terms = l->server->terms;
 		sweep(l, now_ms);
 	}
 	shared_unlock(&l->shared);

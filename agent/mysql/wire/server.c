@@ -21,6 +21,7 @@
 #define AGREE_MS 3000
 #define AGREE_STEP_MS 20
 #define TURN_MS 500
+#define LEADERS_MS 25 /* between checks for a new leader, while proxies have sessions */
 #define CHECK_MS 1000 /* for new certificates, and for free descriptors */
 
 /* A metrics_source. */
@@ -95,6 +96,25 @@ static void publish_certificate(const struct mysql_server *s)
 		s->o.service->mysql_print[i] = secure_port_print(s->secure)[i];
 }
 
+/* A new leader has none of the open transactions, and their proxies are to replay them at once. */
+static void follow_leaders(struct mysql_server *s)
+{
+	uint64_t terms = 0;
+	struct core_view v;
+
+	for (uint32_t group = 0; group < s->o.service->groups_n; group++) {
+		service_view(s->o.service, group, &v);
+		terms += v.leader ? v.term : 0;
+	}
+	if (atomic_exchange(&s->terms, terms) != terms)
+		wake_loops(s);
+}
+
+static int pause_ms(const struct mysql_server *s)
+{
+	return !s->ready ? AGREE_STEP_MS : s->proxied_n ? LEADERS_MS : TURN_MS;
+}
+
 static void *run(void *server)
 {
 	struct mysql_server *s = server;
@@ -116,7 +136,9 @@ static void *run(void *server)
 			publish_certificate(s);
 		}
 		shared_turn(&s->shared, now_ms);
-		if (poll(fds, 3, s->ready ? TURN_MS : AGREE_STEP_MS) <= 0)
+		if (s->proxied_n)
+			follow_leaders(s);
+		if (poll(fds, 3, pause_ms(s)) <= 0)
 			continue;
 		if (wake->revents)
 			eventfd_read(s->wake, &wakes_n);

@@ -24,6 +24,7 @@ struct mysql_loop {
 	bool ready;	   /* it has seen server.ready; changed with the loop's lock */
 	atomic_bool left;  /* it has seen server.leaves, and its sessions have ended */
 	uint64_t swept_ms; /* guarded by the loop's lock */
+	uint64_t terms;	   /* the server's, at that time */
 	bool polled;	   /* the last round has called epoll_wait() */
 	int events_n;	   /* since then, including returned connections */
 	bool alone;	   /* of the connection with the newest request */
@@ -56,9 +57,10 @@ struct mysql_server {
 	 * they understand, at most AGREE_MS: a table that is made before has no definition of
 	 * MySQL's. */
 	atomic_bool ready;
-	atomic_uint proxied_n; /* sessions of proxies */
-	atomic_bool leaves;    /* the sessions are to end */
-	atomic_bool stop;      /* the loops are to end */
+	atomic_uint proxied_n;	/* sessions of proxies */
+	_Atomic uint64_t terms; /* a sum that changes when a group has a new leader */
+	atomic_bool leaves;	/* the sessions are to end */
+	atomic_bool stop;	/* the loops are to end */
 };
 
 #endif
