@@ -269,6 +269,24 @@ static int user_clauses(struct reading *r)
 	return rc ? rc : finish(r);
 }
 
+static bool take_current_user(struct reading *r)
+{
+	return take(r, "current_user ( )") || take(r, "current_user");
+}
+
+/* ALTER USER USER() …; the account stays empty. */
+static int own_user_clauses(struct reading *r)
+{
+	struct command *c = r->c;
+	int rc = user_clauses(r);
+
+	c->sets_password = true;
+	if (rc == 0 &&
+	    (c->has_role || c->password_is_hash || c->has_password == c->discards_password))
+		return unsupported(r, "this change of USER() or CURRENT_USER", "name the account");
+	return rc;
+}
+
 static int parse_user(struct reading *r, enum command_verb verb)
 {
 	struct command *c = r->c;
@@ -281,6 +299,8 @@ static int parse_user(struct reading *r, enum command_verb verb)
 			return expected(r, "EXISTS");
 		c->if_clause = true;
 	}
+	if (verb == COMMAND_ALTER_USER && (take(r, "user ( )") || take_current_user(r)))
+		return own_user_clauses(r);
 	int rc = take_user(r);
 	if (rc == 0)
 		rc = verb == COMMAND_DROP_USER ? finish_account(r) : user_clauses(r);
@@ -377,7 +397,7 @@ static int parse_grant(struct reading *r, enum command_verb verb)
 /* [FOR account]; the caller's own stays empty. */
 static int take_for_user(struct reading *r)
 {
-	if (!take(r, "for") || take(r, "current_user ( )") || take(r, "current_user"))
+	if (!take(r, "for") || take_current_user(r))
 		return 0;
 	return take_user(r);
 }

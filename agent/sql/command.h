@@ -7,6 +7,7 @@
  *   SET PASSWORD [FOR account] = 'text'
  *   … RETAIN CURRENT PASSWORD              after the password of ALTER USER or SET PASSWORD
  *   ALTER USER account DISCARD OLD PASSWORD
+ *   ALTER USER USER() | CURRENT_USER …     only for passwords
  *   DROP USER [IF EXISTS] account
  *   GRANT role ON namespace TO account
  *   GRANT privilege, … ON namespace.* TO account      also ON *.* and ON namespace.table
@@ -89,7 +90,7 @@ struct command {
 	enum command_verb verb;
 	bool if_clause;
 	char user[ACCOUNT_MAX]; /* SHOW GRANTS, SET PASSWORD: empty for the own account */
-	bool sets_password;	/* ALTER USER was written as SET PASSWORD */
+	bool sets_password;	/* ALTER USER was written as SET PASSWORD, or for USER() */
 	bool has_password;
 	bool password_is_param; /* it is the statement's only parameter */
 	bool password_is_hash;

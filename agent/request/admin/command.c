@@ -564,12 +564,14 @@ static bool restate_set_password(struct job *job)
 
 	if (!c->user[0])
 		snprintf(c->user, sizeof c->user, "%s", job_account(job));
-	snprintf(sql, sizeof sql, "ALTER USER '%.*s'@'%s' PASSWORD ?%s",
-		 (int)account_name(c->user).n, c->user, account_host(c->user),
-		 c->retains_password ? " RETAIN CURRENT PASSWORD" : "");
+	snprintf(sql, sizeof sql, "ALTER USER '%.*s'@'%s' %s", (int)account_name(c->user).n,
+		 c->user, account_host(c->user),
+		 c->discards_password  ? "DISCARD OLD PASSWORD"
+		 : c->retains_password ? "PASSWORD ? RETAIN CURRENT PASSWORD"
+				       : "PASSWORD ?");
 	buf_init(body, SQL_REQUEST_BYTES_MAX);
 	sql_request_begin(&w, body, &job->sql, 1);
-	sql_request_add(&w, slice_str(sql), &password, 1);
+	sql_request_add(&w, slice_str(sql), &password, c->has_password);
 	if (buf_ok(body))
 		return true;
 	job_fail(job, ERR_NOMEM, "no memory for the request");

@@ -97,6 +97,21 @@ def rotation():
     accepts("a dropped account's second password is gone", "web", ["five"], ["three"])
 
 
+def own_account():
+    boss.must("CREATE USER chief IDENTIFIED BY 'one' ROLE admin; CREATE USER plain IDENTIFIED BY 'one'")
+    await_accounts()
+    chief, plain = (Session(host="127.0.0.1", port=PORT, user=name, password="one")
+                    for name in ("chief", "plain"))
+    chief.must("ALTER USER USER() IDENTIFIED BY 'two' RETAIN CURRENT PASSWORD")
+    accepts("USER() is the session's account, also at a follower", "chief", ["one", "two"], [])
+    chief.must("ALTER USER CURRENT_USER DISCARD OLD PASSWORD")
+    accepts("and so is CURRENT_USER", "chief", ["two"], ["one"])
+    check("it cannot get a role that way",
+          [plain("ALTER USER USER() IDENTIFIED BY 'x' ROLE admin"), plain("ALTER USER USER()")], [1235] * 2)
+    plain("ALTER USER CURRENT_USER() IDENTIFIED BY 'two'")  # which closes the session
+    accepts("anybody can replace their password so", "plain", ["two"], ["one", "x"])
+
+
 def imported_hashes():
     for user, how in ("native", NATIVE), ("sha2", SHA2):
         boss.must(f"CREATE USER {user} IDENTIFIED WITH {how} ROLE reader")
@@ -153,6 +168,7 @@ lead(1, 1)
 proxy = Proxy()
 boss = direct(3)  # a follower
 rotation()
+own_account()
 imported_hashes()
 concurrent_rotations()
 command_line()
