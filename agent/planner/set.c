@@ -50,6 +50,11 @@ static void value(struct emit *m, const struct ast *x)
 		emit_text(m, x->text);
 		break;
 	case AST_INTEGER:
+		if (x->text.n > 18) /* SQLite would round one above INT64_MAX */
+			emit_value(m, x);
+		else
+			emit_slice(m, x->text);
+		break;
 	case AST_FLOAT:
 	case AST_DECIMAL:
 		emit_slice(m, x->text);

@@ -230,6 +230,9 @@ static int check_settings(struct mysql_session *s, const struct sql_result *r, s
 				       "and needs a SET GLOBAL of its own");
 		else if (strncmp(name, "@@", 2) == 0 && !is_persist(name))
 			rc = check_effect(s, name, &v, e);
+		if (!rc && strncmp(name, "@@", 2) == 0 &&
+		    setting_truncates(setting_named(unscoped(name)), &v, e))
+			warnings_add(&s->warnings, WARNING_WARNING, 1292, slice_str(e->text));
 		if (rc || d->names_n == 1 || strncmp(name, "@@", 2) != 0 ||
 		    (is_last_id(name) && v.type == VALUE_INT))
 			continue;

@@ -96,6 +96,10 @@ static void removed(struct mysql_session *s, const struct sql_answer *a)
 	const struct ast *x = s->run.d.tree;
 	struct sql_result r;
 
+	/* It may be off for the sake of a restore or an import. */
+	if (!a->status && !x->text.n && !s->variables.defaults.event_scheduler)
+		warnings_add(&s->warnings, WARNING_WARNING, 1105,
+			     slice_str("event_scheduler stays OFF; change it with SET GLOBAL"));
 	if (!a->status && x->text.n && sql_first_result(a, &r) && r.changes == 0)
 		report_missing(s, x);
 	else

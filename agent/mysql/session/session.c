@@ -164,6 +164,7 @@ void session_follow_settings(struct mysql_session *s)
 	my_lexer_announce(compat);
 	variables_follow(&s->loop->globals, defaults);
 	shared_follow_cluster(s->loop);
+	defaults.no_replay = s->failover && !s->failover->replayable.wanted;
 	if (!s->in_transaction)
 		variables_follow(&s->variables, defaults);
 }

@@ -72,6 +72,8 @@ const char *defaults_of(const struct variables *v, const struct setting *s)
 		return v->lock_wait_text;
 	if (v->defaults.event_scheduler && strcmp(s->name, "event_scheduler") == 0)
 		return "ON";
+	if (v->defaults.no_replay && strcmp(s->name, "drover_transaction_replay") == 0)
+		return "OFF";
 	if (!value && v->defaults.mysql)
 		value = find(of_mysql, s->name);
 	if (!value && v->defaults.mysql && !v->defaults.replica)

@@ -59,6 +59,11 @@ static bool adds_padding(const struct variables *v, struct buf *value)
 	return sql_mode_read(buf_slice(value), NULL) & ~v->modes & MODE_PAD_CHAR_TO_FULL_LENGTH;
 }
 
+static bool lacks_replay(const struct variables *v, struct buf *value)
+{
+	return v->defaults.no_replay && is_on(v, value);
+}
+
 /* mysqldump writes gtid_purged, clients set lc_messages as they connect, and Cacti sets
  * ALLOW_INVALID_DATES together with the modes that it depends on. Those rows come last, so that an
  * error takes precedence. */
@@ -84,6 +89,8 @@ static const struct ignored {
 	{"sql_mode", adds_padding, IGNORED_FAILS, "PAD_CHAR_TO_FULL_LENGTH", "use RPAD"},
 	{"updatable_views_with_limit", is_off, IGNORED_FAILS, "updatable_views_with_limit = NO",
 	 "such writes are always allowed"},
+	{"drover_transaction_replay", lacks_replay, IGNORED_WARNS, "drover_transaction_replay = ON",
+	 "this proxy runs with --no-replay, or is of an older release"},
 	{"gtid_purged", has_gtids, IGNORED_WARNS, "gtid_purged", "there is no replication by GTID"},
 	{"lc_messages", is_not_english, IGNORED_WARNS, "lc_messages", "messages are in English"},
 	{"sql_mode", adds_invalid_dates, IGNORED_WARNS, "ALLOW_INVALID_DATES",

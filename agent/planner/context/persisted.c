@@ -136,6 +136,11 @@ int persisted_add_all(json_t *changes, bool mysql_defaults, json_t *received, st
 			if (s && strcmp(s->name, name) != 0)
 				return my_refuse(e, 1193, "HY000",
 						 "Variable '%s' is stored as '%s'", name, s->name);
+			if (setting_truncates(s, &value, e))
+				return my_refuse(e, 1231, "42000",
+						 "Variable '%s' can't be set to the value of '%s': "
+						 "its lowest and highest values are %s",
+						 name, json_string_value(text), s->values);
 			if (pass == (json_is_null(text) ? 0 : 1 + is_collation) &&
 			    persisted_add(changes, mysql_defaults, slice_str(name), &value, e))
 				return ERR_REFUSED;

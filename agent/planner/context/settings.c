@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define NUMBER_BYTES 32
+
 #define LEVELS "READ-UNCOMMITTED READ-COMMITTED REPEATABLE-READ SERIALIZABLE"
 #define SIZE "0 18446744073709551615"
 
@@ -347,7 +349,7 @@ static int take_switch(const struct setting *s, struct slice text, struct buf *t
 static int take_whole(const struct setting *s, const struct value *v, struct slice text,
 		      struct buf *to, struct err *e)
 {
-	char copy[32], *end;
+	char copy[NUMBER_BYTES], *end;
 
 	if (v->type != VALUE_INT && !(text.n > 18 && text.n < sizeof copy))
 		return my_refuse(e, 1232, "42000", "Incorrect argument type to variable '%s'",
@@ -473,28 +475,49 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 	return 0;
 }
 
+static struct slice text_of(const struct setting *s, const struct value *value,
+			    char number[NUMBER_BYTES])
+{
+	uint64_t large;
+
+	if (value->type == VALUE_INT)
+		snprintf(number, NUMBER_BYTES, "%lld", (long long)value->i);
+	else if (value->type == VALUE_REAL)
+		snprintf(number, NUMBER_BYTES, "%.16g", value->r);
+	else if (s->kind == SETTING_WHOLE && value->type == VALUE_BLOB &&
+		 number_read_large(value->s, &large))
+		snprintf(number, NUMBER_BYTES, "%llu", (unsigned long long)large);
+	else
+		return value->type == VALUE_NULL ? slice_str("") : value->s;
+	return slice_str(number);
+}
+
 int setting_take(const struct setting *s, const struct value *value, struct buf *ret_text,
 		 struct err *e)
 {
-	struct slice text = slice_str("");
-	char number[32];
-	uint64_t large;
-	bool is_large = s->kind == SETTING_WHOLE && value->type == VALUE_BLOB &&
-			number_read_large(value->s, &large);
+	char number[NUMBER_BYTES];
 
 	if (value->type == VALUE_NULL && s->kind != SETTING_FIXED) {
 		buf_printf(ret_text, "%s", s->fallback);
 		return 0;
 	}
-	if (value->type == VALUE_INT)
-		snprintf(number, sizeof number, "%lld", (long long)value->i);
-	else if (is_large)
-		snprintf(number, sizeof number, "%llu", (unsigned long long)large);
-	else if (value->type == VALUE_REAL)
-		snprintf(number, sizeof number, "%.16g", value->r);
-	if (value->type == VALUE_INT || value->type == VALUE_REAL || is_large)
-		text = slice_str(number);
-	else if (value->type != VALUE_NULL)
-		text = value->s;
-	return take_text(s, value, text, ret_text, e);
+	return take_text(s, value, text_of(s, value, number), ret_text, e);
+}
+
+bool setting_truncates(const struct setting *s, const struct value *value, struct err *e)
+{
+	char number[NUMBER_BYTES];
+	struct buf kept;
+
+	if (!s || s->kind != SETTING_WHOLE)
+		return false;
+	struct slice text = text_of(s, value, number);
+	buf_init(&kept, NUMBER_BYTES);
+	bool differs =
+		take_whole(s, value, text, &kept, e) == 0 && !slice_eq(text, buf_slice(&kept));
+	buf_done(&kept);
+	if (differs)
+		my_refuse(e, 1292, "22007", "Truncated incorrect %s value: '%.*s'", s->name,
+			  (int)text.n, (const char *)text.p);
+	return differs;
 }

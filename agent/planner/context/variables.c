@@ -345,6 +345,8 @@ static void settle(struct variables *v)
 		buf_printf(&v->settings, v->defaults.compat ? "8.4 " : "mysql ");
 	if (v->defaults.event_scheduler)
 		buf_printf(&v->settings, "events ");
+	if (v->defaults.no_replay)
+		buf_printf(&v->settings, "no replay ");
 	if (v->defaults.corrected)
 		buf_printf(&v->settings, v->defaults.rejects ? "rejects " : "warns ");
 	if (v->collation != COLLATION_UTF8MB4_BIN)
@@ -435,6 +437,7 @@ void variables_follow(struct variables *v, struct node_defaults defaults)
 {
 	bool same = v->defaults.lock_wait_ms == defaults.lock_wait_ms &&
 		    v->defaults.event_scheduler == defaults.event_scheduler &&
+		    v->defaults.no_replay == defaults.no_replay &&
 		    v->defaults.corrected == defaults.corrected &&
 		    v->defaults.rejects == defaults.rejects &&
 		    v->defaults.mysql == defaults.mysql && v->defaults.compat == defaults.compat;

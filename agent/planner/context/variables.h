@@ -42,6 +42,7 @@ struct node_defaults {
 	bool compat; /* mysql_compat = 8.4, which implies that */
 	bool replica;
 	bool event_scheduler;
+	bool no_replay; /* the session's proxy cannot replay transactions */
 	bool corrected; /* FEATURE_CORRECTIONS */
 	bool rejects;	/* that, and mysql_checks = reject */
 };

@@ -1,5 +1,5 @@
 """The cases of mysql_persist.t. Nodes 1 to 3 are voters, and node 4 is a replica."""
-from cluster import check, eventually
+from cluster import attempt, check, check_error, eventually
 from proxied import Proxy, cluster, create_accounts, direct, lead, outcome, settled
 
 NODES = 1, 2, 3, 4
@@ -107,6 +107,19 @@ check("these have changed nothing", admin("SELECT @a, @@global.wait_timeout"), [
 check("SET GLOBAL of what cannot be stored says that it stays on the node",
       "Only node n1" in str(warnings(admin, "SET GLOBAL gtid_purged = ''")), True)
 
+for scope in "SESSION", "GLOBAL", "PERSIST":
+    check(f"SET {scope} warns of a number that is out of range",
+          [warnings(admin, f"SET {scope} group_concat_max_len = -1"),
+           admin(f"SELECT @@{'global' if scope == 'PERSIST' else scope}.group_concat_max_len")],
+          [[("Warning", 1292, "Truncated incorrect group_concat_max_len value: '-1'")], [(4,)]])
+for scope, number in ("SESSION", 2**64 - 1), ("PERSIST", 2**64 - 1), ("PERSIST", 2**63 - 1), ("GLOBAL", 4):
+    check(f"but SET {scope} takes {number} as it is",
+          [numbers(admin, f"SET {scope} group_concat_max_len = {number}, SESSION wait_timeout = 31536000"),
+           str(admin.value(f"SELECT @@{'global' if scope == 'PERSIST' else scope}.group_concat_max_len"))],
+          [[], str(number)])
+check_error("drover config rejects such a number",
+            attempt(cluster.run, "config", "set", "mysql.group_concat_max_len=3"), "lowest and highest")
+
 # --- RESET PERSIST ---
 
 check("IF EXISTS only warns", numbers(admin, "RESET PERSIST IF EXISTS net_read_timeout"), [3615])
@@ -115,6 +128,12 @@ everywhere("restores only its default", "@@wait_timeout, @@time_zone", 28800, "+
 follower.must("RESET PERSIST")
 everywhere("without a name it restores all", f"@@time_zone, @@group_concat_max_len, {CHARSET}",
            "+00:00", 1048576, "utf8mb4", "utf8mb4_0900_ai_ci")
+
+admin.must("SET PERSIST event_scheduler = OFF")
+eventually(lambda: admin("SELECT @@event_scheduler"), [("OFF",)])
+check("but says that it leaves the scheduler off",
+      ["event_scheduler stays OFF" in row[2] for row in warnings(admin, "RESET PERSIST")], [True])
+admin.must("SET GLOBAL event_scheduler = ON")
 
 # --- failures ---
 

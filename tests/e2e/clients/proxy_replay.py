@@ -317,7 +317,11 @@ def new_databases():
 def without_replay():
     global connect
     t = table()
-    s = connect("BEGIN", f"UPDATE {t} SET v = 5")
+    s = connect()
+    check("with --no-replay, the variable is off", s("SELECT @@drover_transaction_replay"), [(0,)])
+    s.must("SET drover_transaction_replay = ON")
+    check("and turning it on gives a warning", "--no-replay" in str(s("SHOW WARNINGS")), True)
+    s.must(f"BEGIN; UPDATE {t} SET v = 5")
     cluster.run("kill", "n1", "--yes")
     fails_whole("with --no-replay, a transaction", s, t)
 
