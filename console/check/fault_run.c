@@ -5,6 +5,7 @@
 #include "common/version.h"
 #include "console/check/fault_show.h"
 #include "console/cluster/make_cluster.h"
+#include "console/cluster/status_proxies.h"
 #include "console/stress/digest.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
@@ -36,6 +37,7 @@ struct fault_run {
 	bool working; /* between workloads_start and workloads_stop */
 	uint64_t start_ms;
 	struct workload_counts under_faults[WORKLOADS];
+	json_int_t replays; /* by the proxy */
 	bool judged;
 	struct workload_verdict verdicts[WORKLOADS];
 	char histories[CONF_PATH_MAX + 16];
@@ -388,6 +390,19 @@ static int heal(struct check *c, struct err *e)
 	return judge_failed(c, heal_all(c, e), e);
 }
 
+static int count_replays(struct check *c, struct err *e)
+{
+	struct cluster_view *view = cluster_look(&c->testbed->cli, DIGEST_MS, e);
+
+	if (!view)
+		return e->code;
+	json_t *proxies = status_proxies_json(view);
+	c->faults->replays = json_field_int(json_array_get(proxies, 0), "replays");
+	json_decref(proxies);
+	cluster_view_free(view);
+	return 0;
+}
+
 static int read_all(struct check *c, struct err *e)
 {
 	struct fault_run *r = c->faults;
@@ -398,8 +413,11 @@ static int read_all(struct check *c, struct err *e)
 	int rc = workloads_stop(r->workloads, LIVE_MS, e);
 	workloads_counts(r->workloads, counts);
 	uint64_t ok = all_ok(counts, &unknown);
-	check_tell(c, "%" PRIu64 " operations in total, %" PRIu64 " with unknown outcome", ok,
-		   unknown);
+	char replays[48] = "";
+	if (!rc && c->proxy && !(rc = count_replays(c, e)))
+		snprintf(replays, sizeof replays, ", %lld replayed", (long long)c->faults->replays);
+	check_tell(c, "%" PRIu64 " operations in total, %" PRIu64 " with unknown outcome%s", ok,
+		   unknown, replays);
 	return rc;
 }
 
@@ -539,6 +557,8 @@ void fault_run_json(const struct check *c, json_t *object)
 				    json_string(history_isolation_name(c->isolation)));
 	if (c->proxy)
 		json_object_set_new(object, "proxy", json_true());
+	if (r && c->proxy)
+		json_object_set_new(object, "replays", json_integer(r->replays));
 	if (r && r->show)
 		json_object_set_new(object, "faults", fault_show_actions(r->show));
 	if (r && r->workloads)

@@ -16,6 +16,7 @@ check_holds() { # FLAG...
 		'append:holds predicate:holds autocommit:holds' 'all workloads were checked'
 	like "$(j 'join " ", map { $_->{what} } @{$_->{faults}}')" 'kill.*pause.*partition' \
 		'nodes were killed, frozen and cut off'
+	like "$(j '$_->{replays}')" '^[1-9]' "transactions were replayed: $(j '$_->{replays}')"
 }
 
 check_holds --duration 14s
