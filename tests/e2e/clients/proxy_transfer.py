@@ -39,7 +39,8 @@ def use_program(target):
 def start():
     use_program(os.path.abspath(cluster.drover))
     with open(log, "w") as output:
-        flags = ["--socket", path, "--pid-file", pid_file, "--metrics", METRICS, "--drain", f"{DRAIN_MS}ms"]
+        flags = ["--socket", path, "--pid-file", pid_file, "--metrics", METRICS, "--drain", f"{DRAIN_MS}ms",
+                 "--tls", "yes"]
         started.append(subprocess.Popen([program, "-c", cluster.ini, "proxy", *flags], stderr=output).pid)
     eventually(lambda: "ready on" in log.read_text(), True)
     return started[-1]
@@ -56,8 +57,8 @@ def metric(name):
         return int(re.search(rf"^drover_proxy_{name} (\d+)", r.read().decode(), re.M)[1])
 
 
-def connect(*statements):
-    session = Session(unix_socket=str(path), database="main", user="app", password=PASSWORD)
+def connect(*statements, **options):
+    session = Session(unix_socket=str(path), database="main", user="app", password=PASSWORD, **options)
     for sql in statements:
         session.must(sql)
     return session
@@ -126,6 +127,16 @@ def every_kind_survives():
         session.connection.close()
 
 
+def tls_drains():
+    old, plain = started[-1], connect()
+    idle, writing = (connect(ssl={"verify_mode": False}) for _ in range(2))
+    writing.must("BEGIN; INSERT INTO kept VALUES (2)")
+    reload()
+    check("clients with TLS are drained, and an open transaction of theirs is rolled back",
+          [ends(old), idle("DO 1"), writing("COMMIT"), boss("SELECT * FROM kept"), plain("DO 1")],
+          [True, CLOSED, CLOSED, [(1,)], 0])
+
+
 def pinned_session_ends(name, action):
     old, pinned = started[-1], connect("CREATE TEMPORARY TABLE mine(i INT)")
     reload()
@@ -153,6 +164,7 @@ create_accounts()
 boss = direct(1)
 boss.must("CREATE TABLE numbers(n INT); CREATE TABLE kept(i INT)")
 every_kind_survives()
+tls_drains()
 pinned_session_ends("SIGTERM drains a replaced process", lambda old: os.kill(old, signal.SIGTERM))
 check("and leaves the files of its successor", [pid_file.exists(), connect()("DO 1")], [True, 0])
 pinned_session_ends("and so do the earlier processes", replace_by_older_release)
