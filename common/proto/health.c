@@ -147,6 +147,7 @@ json_t *health_report_decode(struct slice body)
 					     "commands",  "moves",
 					     "failovers", "repeated",
 					     "failed",	  "lost",
+					     "replays",	  "mysql_until_s",
 					     NULL};
 
 	if (body.n > HEALTH_REPORT_BYTES_MAX)

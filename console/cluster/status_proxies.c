@@ -109,6 +109,23 @@ void status_proxies_print(const struct cluster_view *view, FILE *f, bool color, 
 	json_decref(list);
 }
 
+/* Begins a warning if a certificate of this report expires soon. */
+static bool begin_expiry(FILE *f, const char *on, const json_t *r, const char *key,
+			 const char *what)
+{
+	const struct cert_info cert = {.until_s = json_field_count(r, key)};
+	long long days = cert_days_left(&cert);
+
+	if (!cert.until_s || days >= CERT_WARN_DAYS || json_field_flag(r, "draining"))
+		return false;
+	fprintf(f, "%sthe %s of proxy %s ", on, what, json_field_text(r, "name"));
+	if (days < 0)
+		fputs("has expired", f);
+	else
+		fprintf(f, "expires in %lld days", days);
+	return true;
+}
+
 void status_proxies_warn(const struct cluster_view *view, FILE *f, bool color, const char *eol)
 {
 	const char *on = tint_on(color, TINT_WARN), *off = tint_off(color, TINT_WARN);
@@ -118,23 +135,17 @@ void status_proxies_warn(const struct cluster_view *view, FILE *f, bool color, c
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const json_t *r = json_array_get(list, i);
 		const char *name = json_field_text(r, "name");
-		const struct cert_info cert = {.until_s =
-						       json_field_count(r, "certificate_until_s")};
-		long long days = cert_days_left(&cert);
 		output_uptime((double)json_field_int(r, "age_ms") / 1000, age, sizeof age);
 		if (json_field_int(r, "age_ms") > SILENT_MS)
 			fprintf(f,
 				"%sproxy %s has not reported for %s: check its process and log on "
 				"%s%s%s",
 				on, name, age, json_field_text(r, "host"), off, eol);
-		if (!cert.until_s || days >= CERT_WARN_DAYS || json_field_flag(r, "draining"))
-			continue;
-		fprintf(f, "%sthe certificate of proxy %s ", on, name);
-		if (days < 0)
-			fputs("has expired", f);
-		else
-			fprintf(f, "expires in %lld days", days);
-		fprintf(f, ": drover cert renew %s%s%s", name, off, eol);
+		if (begin_expiry(f, on, r, "certificate_until_s", "certificate"))
+			fprintf(f, ": drover cert renew %s%s%s", name, off, eol);
+		if (begin_expiry(f, on, r, "mysql_until_s", "MySQL certificate"))
+			fprintf(f, ": replace the files of its --tls-cert and --tls-key%s%s", off,
+				eol);
 	}
 	json_decref(list);
 }

@@ -13,13 +13,13 @@
 #define VERIFIED_DAYS 31 /* as in the Prometheus rule DroverBackupUnverified */
 #define KEY_COPY_DAYS 365
 #define COMMAND_BYTES_MAX 65536
+#define RENEW "see 'drover cert list' and 'drover cert renew'"
 #define IN_AGENT_INI " in [listen] of agent.ini, then deploy and restart the node"
 
 static void judge_expiry(struct check_outcome *o, const struct facts *f, const char *name,
-			 int64_t until_s)
+			 int64_t until_s, const char *remedy)
 {
-	struct finding expires = {CHECK_WARNING, name,
-				  "see 'drover cert list' and 'drover cert renew'", NULL};
+	struct finding expires = {CHECK_WARNING, name, remedy, NULL};
 
 	if (until_s && until_s < (int64_t)(f->now_us / 1000000) + CERT_WARN_DAYS * 86400)
 		checks_add(o, expires, "a certificate has less than %d days left", CERT_WARN_DAYS);
@@ -70,15 +70,18 @@ void checks_tls(struct check_outcome *o, const struct facts *f)
 			checks_add(o, insecure, "other machines can log in without encryption");
 		/* A node reports that problem only after it has tried to renew the certificate. */
 		if (!node_has_problem(n, "certificate"))
-			judge_expiry(o, f, n->conf->name, first_expiry_s(certificate));
+			judge_expiry(o, f, n->conf->name, first_expiry_s(certificate), RENEW);
 	}
 	for (size_t i = 0; i < json_array_size(proxies); i++) {
 		const json_t *proxy = json_array_get(proxies, i);
 		judge_expiry(o, f, json_field_text(proxy, "name"),
-			     json_field_int(proxy, "certificate_until_s"));
+			     json_field_int(proxy, "certificate_until_s"), RENEW);
+		judge_expiry(o, f, json_field_text(proxy, "name"),
+			     json_field_int(proxy, "mysql_until_s"),
+			     "replace the files of the proxy's --tls-cert and --tls-key");
 	}
 	json_decref(proxies);
-	judge_expiry(o, f, f->view->conf->user, f->certificate_until_s);
+	judge_expiry(o, f, f->view->conf->user, f->certificate_until_s, RENEW);
 	if (status_upkeep_overlaps(f->view))
 		checks_add(o, overlap,
 			   "the CA from before 'drover regain' is still in use, so its key can "

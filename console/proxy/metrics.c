@@ -92,7 +92,7 @@ static void put_metrics(struct buf *b, const struct metrics *m, const struct wat
 	}
 	if (until_s)
 		metrics_one(b, "drover_proxy_certificate_expiry_timestamp_seconds", "gauge",
-			    "When the proxy's certificate expires.", (double)until_s);
+			    "When the first of the proxy's certificates expires.", (double)until_s);
 }
 
 /* Returns the HTTP status. */

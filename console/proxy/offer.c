@@ -106,6 +106,14 @@ struct tls_server *offer_take(struct offer *o, enum offer_peer peer, bool needed
 	return server;
 }
 
+uint64_t offer_until_s(struct offer *o)
+{
+	pthread_mutex_lock(&o->lock);
+	uint64_t until_s = o->now ? o->now->until_s : 0;
+	pthread_mutex_unlock(&o->lock);
+	return until_s;
+}
+
 bool offer_is_binding(const struct offer *o, enum offer_peer peer)
 {
 	return peer == OFFER_REMOTE && o->settings->tls_cert[0] && !o->settings->insecure;

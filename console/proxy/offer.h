@@ -26,6 +26,8 @@ void offer_refresh(struct offer *o);
 /* Returns a reference to the certificate for a new client; NULL: it is offered no TLS. `needed`:
  * RELAY_OFFER_TLS. */
 struct tls_server *offer_take(struct offer *o, enum offer_peer peer, bool needed);
+/* When the certificate from the settings expires; 0: there is none. */
+uint64_t offer_until_s(struct offer *o);
 /* Must such a client use TLS? */
 bool offer_is_binding(const struct offer *o, enum offer_peer peer);
 

@@ -235,6 +235,7 @@ static void put_report(const struct watch *w, enum phase phase, struct buf *body
 	} counts[] = {
 		{"uptime_ms", clock_mono_ms() - w->started_ms},
 		{"certificate_until_s", credentials_until_s(w->credentials)},
+		{"mysql_until_s", offer_until_s(w->offer)},
 		{"clients", c->clients},
 		{"waiting", c->waiting},
 		{"accepted", c->accepted},
@@ -245,6 +246,7 @@ static void put_report(const struct watch *w, enum phase phase, struct buf *body
 		{"repeated", c->repeated},
 		{"failed", c->failed},
 		{"lost", c->lost},
+		{"replays", c->replays},
 	};
 	json_t *report = json_pack("{s:s,s:o,s:o,s:s,s:b,s:b}", "instance", w->instance, "host",
 				   json_text(slice_str(w->host)), "listen",
@@ -603,7 +605,9 @@ struct offer *watch_offer(const struct watch *w)
 
 uint64_t watch_certificate_until_s(const struct watch *w)
 {
-	return credentials_until_s(w->credentials);
+	uint64_t own_s = credentials_until_s(w->credentials), offered_s = offer_until_s(w->offer);
+
+	return own_s && (!offered_s || own_s < offered_s) ? own_s : offered_s;
 }
 
 const char *watch_state_name(enum watch_state state)

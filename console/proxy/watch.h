@@ -71,7 +71,7 @@ void watch_read(struct watch *w, struct watch_view *ret_view);
 void watch_secret(struct watch *w, uint8_t *ret_secret);
 /* The TLS for clients, whose files are watched too. */
 struct offer *watch_offer(const struct watch *w);
-/* When the proxy's certificate expires; 0: it has none. */
+/* When the first of the proxy's certificates expires; 0: it has none. */
 uint64_t watch_certificate_until_s(const struct watch *w);
 /* Call it before the process ends, or `drover status` will show the proxy as silent. It waits a
  * moment for the nodes. */

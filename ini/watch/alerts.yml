@@ -311,5 +311,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The certificate of the proxy at {{ $labels.instance }} expires in {{ $value | printf "%.0f" }} days
-          description: The proxy could not renew it, and will then be unable to connect to the nodes.
+          description: The proxy could not renew its own certificate, or the one for its clients must be replaced.
           command: drover status; drover cert renew NAME

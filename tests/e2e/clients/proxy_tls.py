@@ -123,6 +123,8 @@ def certificates():
     check("a client verifies a given certificate",
           mariadb(own.far, f"--ssl-ca={WORK}/first.crt", "--ssl-verify-server-cert", "-uweb", "-ppw"),
           "web@%")
+    warning = "MySQL certificate of proxy admin expires in 2"  # openssl's default is 30 days
+    check("status warns before it expires", eventually(lambda: warning in cluster.run("status"), True), True)
     check("other hosts must use TLS, except with --insecure",
           [Client(at).log_in(b"app", SECRET) for at in (own.far, own.near, own.path, lax.far)],
           [3159, 0, 0, 0])
