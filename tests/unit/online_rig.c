@@ -21,6 +21,7 @@
 static struct slice entries[ENTRIES_MAX];
 static size_t entries_n;
 static atomic_bool flush_is_wanted;
+void (*online_rig_on_replaced)(void);
 
 static void want_flush(void *ctx)
 {
@@ -39,15 +40,17 @@ static int read_log(void *ctx, uint64_t from, uint64_t to, store_take_entry *tak
 	return code;
 }
 
-static void ignore(void *ctx)
+static void replaced(void *ctx)
 {
 	(void)ctx;
+	if (online_rig_on_replaced)
+		online_rig_on_replaced();
 }
 
 static void tune(struct store_options *o)
 {
-	o->node =
-		(struct store_node){.flush = want_flush, .read_log = read_log, .replaced = ignore};
+	o->node = (struct store_node){
+		.flush = want_flush, .read_log = read_log, .replaced = replaced};
 	o->online_rows = ONLINE_RIG_ROWS;
 }
 

@@ -31,6 +31,8 @@ int online_rig_convert(struct rig *g, struct store *s, void (*between)(struct ri
  * after they are read. */
 void online_rig_replace(struct rig *g, struct store *s, struct store *donor, const char *keep_dir,
 			void (*between)(struct rig *g));
+/* Called while a store replaces its file, unless it is NULL. */
+extern void (*online_rig_on_replaced)(void);
 /* Flushes until the store's worker has ended. */
 void online_rig_settle(struct store *s);
 

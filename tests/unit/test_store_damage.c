@@ -708,6 +708,32 @@ static void a_vacuum_that_is_requested_during_a_repair_ends(void **state)
 	buf_done(&script);
 }
 
+static enum online_state ask_follower(enum online_verb verb)
+{
+	struct online_progress p;
+
+	store_online_ask(f.g.follower, RIG_NS, buf_slice(&f.g.request.script), verb, 0, &p);
+	return p.state;
+}
+
+static void start_change(void)
+{
+	online_rig_on_replaced = NULL;
+	assert_int_not_equal(ask_follower(ONLINE_START), ONLINE_ABSENT);
+}
+
+/* Its worker may have opened the old file. */
+static void a_change_that_begins_during_a_replacement_is_discarded(void **state)
+{
+	(void)state;
+	assert_int_equal(rig_run(&f.g, "CREATE INDEX by_v ON t(v)"), ERR_BUSY);
+	f.g.request.change = CHANGE_UNDECIDED;
+	online_rig_on_replaced = start_change;
+	online_rig_replace(&f.g, f.g.follower, f.g.leader, NULL, NULL);
+	assert_null(online_rig_on_replaced);
+	assert_int_equal(ask_follower(ONLINE_CONTINUE), ONLINE_ABSENT);
+}
+
 static void a_finding_lasts_until_the_file_is_replaced(void **state)
 {
 	off_t at = PAGE * (rig_look(f.g.leader_dir, RIG_NS,
@@ -757,6 +783,7 @@ int main(void)
 		TEST(a_missing_file_is_reported_after_a_snapshot),
 		TEST(the_scrubber_finds_each_damaged_page),
 		TEST(a_vacuum_that_is_requested_during_a_repair_ends),
+		TEST(a_change_that_begins_during_a_replacement_is_discarded),
 		TEST(a_finding_lasts_until_the_file_is_replaced),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
