@@ -411,7 +411,11 @@ def without_a_leader():
     check_error("a write that is sent to a voter is not queued at some replica",
                 attempt(cluster.native, "UPDATE items SET stock = stock + 1", "shop", f"n{OFFICE}",
                         "--timeout", "2s"), "^exit code [456]")
-    cluster.run("start", 2)
+    cluster.run("kill", 1, 3, "--yes")
+    check_error("nor does a replica reject it for good, if it is the first use of a per-user table",
+                attempt(cluster.native, "INSERT INTO notes(text) VALUES('new')", "misc", "--timeout", "2s"),
+                "^exit code [456]")
+    cluster.run("start", "all")
     heal()
 
 
