@@ -294,7 +294,12 @@ bool failover_refuses_command(struct mysql_session *s)
 
 void failover_note_statement(struct mysql_session *s)
 {
+	const struct plan *d = &s->run.d;
+
 	s->failover->several |= !s->procedure && query_has_more(s);
+	if (d->kind == PLAN_SESSION && d->tree->kind == AST_SAVEPOINT &&
+	    d->tree->word == W_ROLLBACK)
+		replayable_note_undo(&s->failover->replayable, d->tree->text);
 }
 
 bool failover_takes_answer(struct mysql_session *s, const struct sql_answer *a)

@@ -8,6 +8,7 @@
 #include "agent/request/base/service.h"
 
 #include <sodium.h>
+#include <xxhash.h>
 
 #define KEEP_BYTES 1024
 
@@ -54,10 +55,15 @@ bool replayable_refuses_request(struct mysql_session *s)
 	return replayable_refuses_effect(s);
 }
 
+void replayable_note_undo(struct replayable *r, struct slice savepoint)
+{
+	r->undone = XXH3_64bits_withSeed(savepoint.p, savepoint.n, r->undone);
+}
+
 /* --- generated values --- */
 
-/* Ends the current statement. The values are a series of: u64 time, u64 seed, and the
- * ids as a byte string. */
+/* Ends the current statement. A command's values are `undone` as a varint, and then for each
+ * statement: u64 time, u64 seed, and the ids as a byte string. */
 static void put_current(struct replayable *r)
 {
 	struct statement_values *g = &r->current;
@@ -225,7 +231,9 @@ static enum relay_replay judge(const struct mysql_session *s, bool pinned)
 	enum failover_transaction transaction = s->failover->record.transaction;
 
 	if (r->replaying)
-		return r->diverged || s->loss ? RELAY_REPLAY_DIVERGED : RELAY_REPLAY_KEEP;
+		return r->diverged || r->undone != r->undone_before || s->loss
+			       ? RELAY_REPLAY_DIVERGED
+			       : RELAY_REPLAY_KEEP;
 	if (transaction <= FAILOVER_EMPTY)
 		return RELAY_REPLAY_NONE;
 	if (r->verdict > RELAY_REPLAY_KEEP)
@@ -248,10 +256,13 @@ enum relay_replay replayable_end_command(struct mysql_session *s, bool pinned, s
 		return RELAY_REPLAY_NONE;
 	put_current(r);
 	r->verdict = judge(s, pinned);
-	if (r->verdict == RELAY_REPLAY_KEEP && !r->replaying)
+	if (r->verdict == RELAY_REPLAY_KEEP && !r->replaying) {
+		wire_varint(values, r->undone);
 		buf_append(values, r->values.data, r->values.len);
+	}
 	buf_trim(&r->values, KEEP_BYTES);
 	r->values_at = 0;
+	r->undone = r->undone_before = 0;
 	r->acted = r->durable = r->interrupted = false;
 	return lost ? RELAY_REPLAY_LOST : r->verdict;
 }
@@ -271,16 +282,19 @@ void replayable_begin(struct mysql_session *s, bool in_transaction, bool restore
 	s->track = (struct track){0};
 	if (in_transaction)
 		transaction_enter(s);
+	r->undone = 0;
 }
 
 void replayable_expect(struct mysql_session *s, const struct slice *values)
 {
 	struct replayable *r = &s->failover->replayable;
+	struct rd rd = rd_of(values ? *values : slice_str(""));
 
+	r->undone_before = rd_varint(&rd);
+	struct slice rest = rd_take(&rd, rd_left(&rd));
 	buf_clear(&r->values);
-	if (values)
-		buf_append(&r->values, values->p, values->n);
-	r->diverged |= !values || !buf_ok(&r->values);
+	buf_append(&r->values, rest.p, rest.n);
+	r->diverged |= !rd_ok(&rd) || !buf_ok(&r->values);
 }
 
 void replayable_finish(struct mysql_session *s)

@@ -10,6 +10,8 @@
  *     its session (saved.h).
  *   - A replayed command has no such effect either, even if it takes another path through a
  *     routine: the request is refused, and the replay has diverged.
+ *   - A replayed command undoes what it did before, and no more. A routine may roll back without
+ * its response showing that, so the command's rollbacks are compared too.
  *   - During a replay the proxy's items stay those of the lost transaction, except for the ticket
  *     and the record. So another node can take over at any time.
  *
@@ -49,6 +51,8 @@ struct replayable {
 	bool acted;	  /* it may have had an effect that a replay must not repeat */
 	bool durable;	  /* that effect may be a committed write */
 	bool interrupted; /* a node's failure or a change of leader has ended its transaction */
+	uint64_t undone;  /* a hash of its new transactions and rollbacks to savepoints; 0: none */
+	uint64_t undone_before; /* in a replay: the same in the first run */
 	struct statement_values current;
 	struct buf values; /* of its earlier statements; in a replay, of all */
 	size_t values_at;  /* in a replay: what has been used */
@@ -67,6 +71,8 @@ void replayable_done(struct replayable *r);
 bool replayable_refuses_effect(struct mysql_session *s);
 /* The same for a request, once run.identity is set. */
 bool replayable_refuses_request(struct mysql_session *s);
+/* Call it when a transaction begins, with an empty name, and before a rollback to a savepoint. */
+void replayable_note_undo(struct replayable *r, struct slice savepoint);
 /* Sets the request's fields for a replay. They are valid until its answer is taken. */
 void replayable_fill(struct mysql_session *s, struct sql_request *head);
 /* Call it with the answer to each step, before that changes the transaction. */

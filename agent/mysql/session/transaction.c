@@ -1,7 +1,7 @@
 #include "agent/mysql/session/transaction.h"
 
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/procedure.h"
-#include "agent/mysql/session/replayable.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/request/base/sessions.h"
@@ -48,6 +48,8 @@ void transaction_enter(struct mysql_session *s)
 	s->failed = FAILED_NOT_ONLY;
 	s->serial_shard[0] = 0;
 	s->transaction_number = ++s->identity.transaction;
+	if (s->failover)
+		replayable_note_undo(&s->failover->replayable, slice_str(""));
 	s->level = local_feature_on(s->shared->service, FEATURE_ISOLATION) ? s->chosen
 									   : ISOLATION_NATIVE;
 	s->read_views.on = s->level >= ISOLATION_REPEATABLE_READ;

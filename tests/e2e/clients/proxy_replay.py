@@ -146,6 +146,26 @@ def different():
     check("the next transaction works", reader(f"BEGIN; UPDATE {read} SET v = 9; COMMIT"), 0)
 
 
+def rollbacks():
+    """The response to a CALL does not show whether it has rolled back."""
+    cases = []
+    whole, part = "ROLLBACK AND CHAIN", "ROLLBACK TO a"
+    # After a whole rollback in the first run, the CALL is no part of the transaction that is replayed.
+    for undo, condition, same in ((whole, "v = 1", False), (whole, "v = 0", True), (part, "v = 1", False),
+                                  (part, "v = 0", False), (part, "TRUE", True)):
+        t = table()
+        boss.must(f"CREATE PROCEDURE {t}_undo() BEGIN IF (SELECT {condition} FROM {t} WHERE id = 1) "
+                  f"THEN {undo}; END IF; DO 1; END")
+        s = connect("BEGIN", "SAVEPOINT a", f"UPDATE {t} SET v = 5 WHERE id = 2", f"CALL {t}_undo()",
+                    f"UPDATE {t} SET v = 6 WHERE id = 3")
+        cases.append((f"a procedure with {undo} if {condition}", s, t, same))
+        meanwhile.append(f"UPDATE {t} SET v = 1 WHERE id = 1")
+    yield
+    for what, s, t, same in cases:
+        check(f"{what} is replayed only if it undoes the same", [s("COMMIT"), rows(t)],
+              [0 if same else 1213, [(1, 1), (2, 0), (3, 6 if same else 0)]])
+
+
 def prevented():
     with open(f"{directory}/rows", "w") as file:
         file.write("4\t0\n")
@@ -210,9 +230,9 @@ def run(fault, *parts):
 
 def killed_node():
     run(("kill", "n1", "--yes"), levels, generated_values, session_state, locks, readers, chained, different,
-        prevented)
+        rollbacks, prevented)
     check("the metrics count replays, and failures by cause", replays(METRICS),
-          {"": 10, "different": 4, "unrepeatable": 5, "too_large": 1, "turned_off": 1,
+          {"": 12, "different": 7, "unrepeatable": 5, "too_large": 1, "turned_off": 1,
            "expired": 0, "interrupted": 0})
 
 
