@@ -28,7 +28,7 @@ def serving(command, port, log, env=None):
             process.wait()
 
 
-def proxy(cluster, port, directory):
+def proxy(cluster, port, directory, *flags):
     """The directory gets proxy.sock and proxy.log."""
     return serving([cluster.drover, "-c", cluster.ini, "proxy", "--listen", f"127.0.0.1:{port}",
-                    "--socket", directory / "proxy.sock"], port, directory / "proxy.log")
+                    "--socket", directory / "proxy.sock", *flags], port, directory / "proxy.log")

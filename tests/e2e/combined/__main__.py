@@ -73,7 +73,7 @@ def run(world, arguments):
 def main():
     arguments = parse_arguments()
     world = World(arguments)
-    with servers.proxy(world, world.port(PROXY, "mysql"), world.directory):
+    with servers.proxy(world, world.port(PROXY, "mysql"), world.directory, "--tls", "yes"):
         world.spawn("watcher", world.watch)
         world.spawn("main", lambda: run(world, arguments), last=True)
         world.ended.wait()

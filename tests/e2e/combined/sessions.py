@@ -2,6 +2,7 @@
 import base64
 import collections
 import http.client
+import itertools
 import json
 import struct
 import time
@@ -73,11 +74,13 @@ class Connection(pymysql.Connection):
 
 class Text(Session):
     protocol, is_mysql, connection = TEXT, True, None
+    uses_tls = itertools.cycle((False, False, True))
 
     def connect(self):
+        tls = {"verify_mode": False} if next(self.uses_tls) else None
         return Connection(host="127.0.0.1", port=self.world.port(self.node, "mysql"), **self.login(),
                           database=self.database, autocommit=None, charset="utf8mb4", local_infile=True,
-                          read_timeout=PATIENCE_S, connect_timeout=PATIENCE_S)
+                          read_timeout=PATIENCE_S, connect_timeout=PATIENCE_S, ssl=tls)
 
     def request(self, statements, streamed=False):
         (sql, parameters), = statements
