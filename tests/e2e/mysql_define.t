@@ -85,6 +85,9 @@ like "$(q 3 'DROP TABLE p')" '^ERROR 1451' 'nor what others refer to'
 like "$(q 3 'TRUNCATE p')" '^ERROR 1701' 'nor emptied'
 q 3 'RENAME TABLE p TO parents, t TO children'
 like "$(q 1 'INSERT INTO children (c, p) VALUES (1, 99)')" '^ERROR 1452' 'new names keep the keys'
+is "$(q 1 "CREATE TABLE stamps (at TIMESTAMP(2) NOT NULL); SET timestamp = 1700000000.25, time_zone = '+02:00';
+	INSERT INTO stamps VALUES (NULL), (NULLIF(RAND() < 2, 1)); SELECT DISTINCT at FROM stamps")" '2023-11-15 00:13:20.25' \
+	"NULL in a TIMESTAMP NOT NULL is the session's time"
 verify_ok 'all nodes hold the same'
 
 finish

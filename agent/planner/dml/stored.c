@@ -227,6 +227,11 @@ static bool is_stamp(const struct emit *m, const struct my_column *c)
 	       !m->c->session->variables->defaults.mysql;
 }
 
+static const struct term *stamp(struct emit *m, const struct my_column *c)
+{
+	return m->plain ? term_word(m, define_now(c->type)) : clock_now(m, c->type.scale);
+}
+
 void stored_now(struct emit *m, const struct my_column *column)
 {
 	struct typed now = {.term = clock_now(m, column->type.scale),
@@ -280,7 +285,7 @@ static void put_literal(struct emit *m, struct value in, bool number, const stru
 	struct buf space;
 
 	if (in.type == VALUE_NULL && is_stamp(m, column)) {
-		emit_put(m, define_now(column->type));
+		emit_term(m, stamp(m, column));
 		return;
 	}
 	buf_init(&space, ROOM_BYTES_MAX);
@@ -351,7 +356,7 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 		v = clock_utc(m, typed_with(v, stored_convert(m, v, t, &local, row)));
 	}
 	if (is_stamp(m, column) && !v.not_null)
-		v.term = TERM(m, "ifnull(%,%)", v, define_now(column->type));
+		v.term = TERM(m, "ifnull(%,%)", v, stamp(m, column));
 
 	m->warns |= m->lax || may_truncate(v.type, column->type);
 	struct stored_column to = {
