@@ -6,6 +6,7 @@ import contextlib
 import functools
 import json
 import re
+import signal
 import subprocess
 import sys
 import threading
@@ -25,6 +26,7 @@ REPLAY, PLAIN = "", "_no_replay"  # routes, as suffixes of the figures' names
 PORTS = {REPLAY: cluster.base_port + 20, PLAIN: cluster.base_port + 22}  # the next has its metrics
 PASSWORD = "bench-pass-1"
 KILLS, PAIRS, THREADS = 30, 15, 8
+SLICE_S = 0.1
 
 
 def report(suffix, value):
@@ -159,26 +161,45 @@ def replay_careless():
         assert not any(found.values()), found
 
 
+def processor_ns(pid):
+    return time.clock_gettime_ns(~pid << 3 | 2)  # the id that clock_getcpuclockid() returns
+
+
+def take_turns(commands, servers_of):
+    """Runs the commands in alternating slices, so that a change in the machine's speed meets all alike.
+
+    Returns the processor time of each one's servers for a transaction.
+    """
+    running, used = {}, dict.fromkeys(commands, 0)
+    with contextlib.ExitStack() as stack:
+        for route, command in commands.items():
+            running[route] = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+            running[route].send_signal(signal.SIGSTOP)
+            stack.callback(running[route].kill)
+        while any(process.poll() is None for process in running.values()):
+            for route, process in running.items():
+                used[route] -= sum(map(processor_ns, servers_of[route]))
+                process.send_signal(signal.SIGCONT)
+                time.sleep(SLICE_S)
+                process.send_signal(signal.SIGSTOP)
+                time.sleep(SLICE_S / 10)  # for the requests that it has sent
+                used[route] += sum(map(processor_ns, servers_of[route]))
+        return {route: used[route] / int(re.search(r"transactions: *(\d+)", process.stdout.read())[1])
+                for route, process in running.items()}
+
+
 def replay_cost():
-    def processor_ns(route):
-        pids = [processes[route].pid, *(int(path.read_text()) for path in work.glob("node*/droverd.pid"))]
-        return sum(int(path.read_text().split()[0])
-                   for pid in pids for path in Path(f"/proc/{pid}/task").glob("*/schedstat"))
-
     def read_write(route, command):
-        options = "--table-size=200000", "--threads=16", "--rand-type=uniform", f"--time={SECONDS}"
-        return subprocess.check_output(sysbench(route, "oltp_read_write", *options, command), text=True)
+        return sysbench(route, "oltp_read_write", "--table-size=200000", "--threads=16",
+                        "--rand-type=uniform", f"--time={2 * SECONDS}", command)
 
-    def run(route):
-        """Returns the processor time for each transaction."""
-        before = processor_ns(route)
-        count = int(re.search(r"transactions: *(\d+)", read_write(route, "run"))[1])
-        return (processor_ns(route) - before) / count
-
-    read_write(REPLAY, "prepare")
-    run(REPLAY)  # warms the nodes up
+    nodes = [int(path.read_text()) for path in work.glob("node*/droverd.pid")]
+    servers_of = {route: [processes[route].pid, *nodes] for route in PORTS}
+    for command in "prepare", "run":  # the second warms the nodes up
+        subprocess.run(read_write(REPLAY, command), check=True, stdout=subprocess.DEVNULL)
     for pair in range(PAIRS):
-        ns = {route: run(route) for route in sorted(PORTS, reverse=pair % 2)}
+        ns = take_turns({route: read_write(route, "run") for route in sorted(PORTS, reverse=pair % 2)},
+                        servers_of)
         report("", 100 * (ns[REPLAY] / ns[PLAIN] - 1))
         for route, each in ns.items():
             report(f"_time{route}", each / 1000)
