@@ -90,4 +90,9 @@ is "$(q 1 "CREATE TABLE stamps (at TIMESTAMP(2) NOT NULL); SET timestamp = 17000
 	"NULL in a TIMESTAMP NOT NULL is the session's time"
 verify_ok 'all nodes hold the same'
 
+q 1 "$(printf 'CREATE DATABASE many%d;' {1..48})"
+expect_failure 'information_schema covers at most 48 databases' \
+	is "$(q 1 "SELECT table_schema FROM information_schema.tables WHERE table_name = 'stamps'")" main \
+	'a table is found among many databases, as Django 3.2 does it'
+
 finish
