@@ -50,7 +50,7 @@ start_server() { # [FLAG...]; sets SERVER_PORT, SERVER_DIR and URL, which has no
 	URL=mysql://root@127.0.0.1:$SERVER_PORT
 	install -d -o "$user" "$SERVER_DIR/tmp"
 	flags=(--no-defaults --user="$user" --datadir="$SERVER_DIR/data" --tmpdir="$SERVER_DIR/tmp"
-		--innodb-buffer-pool-size=64M --innodb-flush-method=nosync --innodb-doublewrite=OFF)
+		--innodb-buffer-pool-size=64M --innodb-flush-method=nosync)
 	if [ "$SERVER" = mariadb ]; then
 		flags+=(--innodb-log-file-size=32M)
 		run mariadb-install-db "${flags[@]}" --force --auth-root-authentication-method=normal --skip-test-db
