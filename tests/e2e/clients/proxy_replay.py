@@ -263,12 +263,17 @@ def failure_during_a_replay():
         cluster.run("transfer", 2, "--group", 1)
         boss.must(f"BEGIN; SELECT * FROM {t} WHERE id = 2 FOR UPDATE")
     commit = s.later("COMMIT")
-    eventually(lambda: any(row[1] == "app" and "id = 2" in str(row) for row in direct(2)("SHOW PROCESSLIST")),
-               True)
-    cluster.run("kill", "n2", "--yes")
+
+    def replaying():
+        """The proxy may choose the node before it has heard of the new leader."""
+        return [node for node in (1, 2, 3) if any(row[1] == "app" and "id = 2" in str(row)
+                                                  for row in direct(node)("SHOW PROCESSLIST"))]
+
+    eventually(lambda: len(replaying()), 1)
+    cluster.run("kill", *replaying(), "--yes")
     time.sleep(0.5)
-    boss.must("ROLLBACK")
-    check("a replay survives its own node", [commit.result(), s("SELECT @n"), rows(t)],
+    boss("ROLLBACK")  # unless its node was the one
+    check("a replay survives its own node", [commit.result(), s("SELECT @n"), s(f"SELECT * FROM {t}")],
           [0, [(1,)], [(1, 1), (2, 1), (3, 0)]])
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from cluster import Cluster, attempt, check, eventually
 
 cluster = Cluster(*sys.argv[1:4])
+cluster.patience = "--timeout", "120s"  # for large inserts under a sanitizer
 DIRECTORY = Path(cluster.ini).parent
 NODES = (1, 2, 3)
 ROWS = 20000
