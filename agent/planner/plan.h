@@ -246,8 +246,8 @@ struct plan {
 	struct slice permissions;
 	bool authorized, checked;
 	/* The parameters assumed to be strings, numbers, operands of exact arithmetic, anything but
-	 * text with a zero byte, dates, times, anything but numbers, anything but strings, doubles,
-	 * and anything but doubles, by plan_param_bit. */
+	 * strings that are misread as blobs (param.h), dates, times, anything but numbers, anything
+	 * but strings, doubles, and anything but doubles, by plan_param_bit. */
 	uint64_t text_params, number_params, sum_params, zero_free_params, date_params, time_params,
 		bytes_params, stringless_params, real_params, realless_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */

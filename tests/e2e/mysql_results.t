@@ -83,4 +83,5 @@ wait_for 60 has_compat
 is "$(m -e "SET NAMES utf8; SELECT 'a' = 'A '")" 1 'with mysql_compat, literals in utf8mb3 ignore trailing spaces'
 like "$(m conversions -e "CREATE TABLE zeros (a DATE, b DATE); INSERT IGNORE INTO zeros VALUES (NULL, 0);
 	UPDATE zeros SET a = b")" 'ERROR 1292' 'and NO_ZERO_DATE applies to a copied date'
+PYTHONPATH=$ROOT/tests/e2e/sqlfuzz python_checks eight_bytes.py
 finish

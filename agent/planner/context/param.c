@@ -57,3 +57,11 @@ bool params_is_text_with_zero(const struct param *p)
 	return p->value.type == VALUE_BLOB && (p->type & 0xff) != TYPE_LONGLONG &&
 	       value_is_utf8(p->value.s);
 }
+
+bool params_looks_large(const struct param *p)
+{
+	uint64_t large;
+
+	return p->value.type == VALUE_BLOB && (p->type & 0xff) != TYPE_LONGLONG &&
+	       number_read_large(p->value.s, &large);
+}

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/lift.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/storage_class.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
@@ -355,6 +356,9 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 		local.type.base = MY_DATETIME;
 		v = clock_utc(m, typed_with(v, stored_convert(m, v, t, &local, row)));
 	}
+	/* my_store takes some blobs of eight bytes for large numbers. */
+	if (my_type_text(column->type) && (my_type_binary(v.type) || parameter_looks_large(m, v)))
+		v.term = TERM(m, "CAST(% AS TEXT)", v);
 	if (is_stamp(m, column) && !v.not_null)
 		v.term = TERM(m, "ifnull(%,%)", v, stamp(m, column));
 

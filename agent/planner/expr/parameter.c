@@ -124,6 +124,20 @@ struct typed parameter_passed(struct emit *m, struct typed t)
 	return string;
 }
 
+bool parameter_looks_large(struct emit *m, struct typed t)
+{
+	const struct plan_session *s = m->c->session;
+	bool itself = is_untyped(m, t), any = false;
+
+	if (!itself && (!typed_is_text(t) || t.column || m->plain))
+		return false;
+	m->d->zero_free_params |= itself ? plan_param_bit(t.node->number) : UINT64_MAX;
+	for (uint32_t i = 0; i < s->params_n; i++)
+		any |= (!itself || i == t.node->number) && params_looks_large(&s->params[i]);
+	m->d->uncacheable |= any;
+	return any;
+}
+
 struct typed parameter_as_double(struct emit *m, struct typed t)
 {
 	if (!is_untyped(m, t) || !emit_follows_quirk(m, NULL))

@@ -13,6 +13,9 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x);
 /* Gives a string parameter its type where NULLIF, COALESCE or a subquery passes it on. Whatever
  * uses their result would otherwise compare it with dates and numbers without converting it. */
 struct typed parameter_passed(struct emit *m, struct typed t);
+/* Is it a bound string that would pass for a large number, or a text that may be one of those? That
+ * gets a plan of its own. */
+bool parameter_looks_large(struct emit *m, struct typed t);
 /* What is calculated from a bound double is a double, and is rounded like one. */
 struct typed parameter_as_double(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */
