@@ -3,6 +3,7 @@
 #include "common/version.h"
 #include "console/proxy/listeners.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -181,12 +182,12 @@ static bool read_record(struct proxy_session *s, struct slice record)
 	       buf_ok(&s->client.in);
 }
 
-struct proxy_session *transfer_receive(struct transfer *t, struct proxy *proxy)
+static struct proxy_session *receive(struct transfer *t, struct proxy *proxy)
 {
 	int fds[PASSED_N];
 	uint8_t version;
 
-	if (t->receive_fd < 0 || !peek(t, &version, fds))
+	if (!peek(t, &version, fds))
 		return NULL;
 	size_t n = (size_t)lseek(fds[RECORD], 0, SEEK_END);
 	void *record = mmap(NULL, n, PROT_READ, MAP_PRIVATE, fds[RECORD], 0);
@@ -204,5 +205,18 @@ struct proxy_session *transfer_receive(struct transfer *t, struct proxy *proxy)
 	if (record != MAP_FAILED)
 		munmap(record, n);
 	close(fds[RECORD]);
+	return s;
+}
+
+/* Without the lock, two processes could peek at the same datagram, and then remove two. */
+struct proxy_session *transfer_receive(struct transfer *t, struct proxy *proxy)
+{
+	if (t->receive_fd < 0 || lockf(t->positions.fd, F_LOCK, 0) != 0)
+		return NULL;
+	struct proxy_session *s = receive(t, proxy);
+	int unlocked = lockf(t->positions.fd, F_ULOCK, 0);
+
+	assert(unlocked == 0);
+	(void)unlocked;
 	return s;
 }

@@ -3,7 +3,8 @@
  * The queue is a pair of sockets that each successor inherits, as it does the listeners. Only the
  * current process receives from it, and all earlier ones send, so a session skips the processes
  * that have come and gone while it could not be passed. When the current process stops, dies or is
- * replaced by one that cannot receive, the queue is closed, and the earlier ones drain.
+ * replaced by one that cannot receive, the queue is closed, and the earlier ones drain. During a
+ * replacement two processes receive, so each holds lockf() on the file of positions meanwhile.
  *
  * A session is passed at rest (session.h), and resumes at a node as after any other move. One with
  * TLS cannot be passed, since mbedTLS cannot export its state.

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static const struct cluster_conf conf = {.id = "shop", .user = "web"};
@@ -81,6 +82,49 @@ static void a_session_of_version_1_is_read(void **state)
 	free(s);
 }
 
+#define QUEUED 100
+
+static void queue_sessions(struct transfer *t, struct proxy *proxy)
+{
+	for (uint32_t id = 0; id < QUEUED; id++) {
+		struct proxy_session s = {.id = id};
+		proxy_session_init(&s, proxy, socket(AF_UNIX, SOCK_STREAM, 0));
+		assert_true(transfer_send(t, &s));
+		proxy_session_done(&s);
+	}
+}
+
+static void receive_sessions(struct transfer *t, struct proxy *proxy, atomic_uint *counts)
+{
+	for (struct proxy_session *s; (s = transfer_receive(t, proxy)); free(s)) {
+		counts[s->id]++;
+		proxy_session_done(s);
+	}
+}
+
+/* A process that has just been replaced receives for a moment beside its successor. */
+static void two_receivers_get_each_session_once(void **state)
+{
+	static struct proxy proxy;
+	atomic_uint *counts = mmap(NULL, QUEUED * sizeof *counts, PROT_READ | PROT_WRITE,
+				   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct transfer t;
+
+	(void)state;
+	assert_int_equal(transfer_open(&t, &conf, NULL), 0);
+	for (unsigned round = 1; round <= 100; round++) {
+		queue_sessions(&t, &proxy);
+		pid_t other = fork();
+		receive_sessions(&t, &proxy, counts);
+		if (other == 0)
+			_exit(0);
+		assert_int_equal(waitpid(other, NULL, 0), other);
+		for (uint32_t id = 0; id < QUEUED; id++)
+			assert_int_equal(counts[id], round);
+	}
+	munmap(counts, QUEUED * sizeof *counts);
+}
+
 static void see(struct positions *all, uint64_t index)
 {
 	struct buf b;
@@ -130,6 +174,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_successor_declines_what_it_cannot_resume),
 		cmocka_unit_test(a_session_of_version_1_is_read),
+		cmocka_unit_test(two_receivers_get_each_session_once),
 		cmocka_unit_test(each_process_reads_what_the_other_has_written),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

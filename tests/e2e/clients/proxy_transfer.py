@@ -110,7 +110,7 @@ def every_kind_survives():
 
     others = [large, prepared, partial, transaction, lock, temporary, waiting, *busy]
     check("idle sessions keep their variables",
-          [i for i, s in enumerate(idle) if s("SELECT @i") != [(i,)]], [])
+          {i: got for i, s in enumerate(idle) if (got := s("SELECT @i")) != [(i,)]}, {})
     check("also large ones", large("SELECT LENGTH(@large), @@time_zone"), [(1000000, "+02:00")])
     prepared.command(0x18, statement + b"\0\0fore")
     check("and long data", outcome(prepared.execute, statement, b"\0\1\xfe\0"), [b"\6before"])
