@@ -1,10 +1,13 @@
 """Who is offered TLS by a proxy, and what then works (tests/e2e/proxy_tls.t)."""
 import hashlib
+import re
 import shutil
 import socket
 import ssl
 import subprocess
 import sys
+import time
+import urllib.request
 from pathlib import Path
 
 from cluster import check, eventually
@@ -118,13 +121,19 @@ def certificates():
 
     install("first", "crt", "key")
     flags = "--tls-cert", f"{directory}/own.crt", "--tls-key", f"{directory}/own.key"
-    own = start("own", 33, *flags, host="0.0.0.0")
+    metrics = f"127.0.0.1:{cluster.base_port + 39}"
+    own = start("own", 33, *flags, "--metrics", metrics, host="0.0.0.0")
     lax = start("lax", 34, *flags, "--insecure", host="0.0.0.0")
     check("a client verifies a given certificate",
           mariadb(own.far, f"--ssl-ca={WORK}/first.crt", "--ssl-verify-server-cert", "-uweb", "-ppw"),
           "web@%")
     warning = "MySQL certificate of proxy admin expires in 2"  # openssl's default is 30 days
     check("status warns before it expires", eventually(lambda: warning in cluster.run("status"), True), True)
+    check("so does doctor", "the proxy's --tls-cert" in cluster.run("doctor", allowed=(3,)), True)
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://{metrics}/metrics") as page:
+        until = float(re.search(rb"^drover_proxy_certificate_expiry\w+ (.*)", page.read(), re.M)[1])
+    check("and a metric has the time", round((until - time.time()) / 86400), 30)
     check("other hosts must use TLS, except with --insecure",
           [Client(at).log_in(b"app", SECRET) for at in (own.far, own.near, own.path, lax.far)],
           [3159, 0, 0, 0])
