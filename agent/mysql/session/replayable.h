@@ -11,7 +11,7 @@
  *   - A replayed command has no such effect either, even if it takes another path through a
  *     routine: the request is refused, and the replay has diverged.
  *   - A replayed command undoes what it did before, and no more. A routine may roll back without
- * its response showing that, so the command's rollbacks are compared too.
+ *     its response showing that, so the command's rollbacks are compared too.
  *   - During a replay the proxy's items stay those of the lost transaction, except for the ticket
  *     and the record. So another node can take over at any time.
  *
