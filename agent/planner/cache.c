@@ -113,7 +113,7 @@ static bool suits_param(const struct plan *d, uint64_t bit, const struct param *
 	       (!(d->time_params & bit) || compare_suits_time(p, true)) &&
 	       !(d->stringless_params & bit && params_is_string(p)) &&
 	       !((params_is_double(p) ? d->realless_params : d->real_params) & bit) &&
-	       !(d->zero_free_params & bit &&
+	       !(d->unambiguous_params & bit &&
 		 (params_is_text_with_zero(p) || params_looks_large(p)));
 }
 

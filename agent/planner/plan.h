@@ -246,10 +246,10 @@ struct plan {
 	struct slice permissions;
 	bool authorized, checked;
 	/* The parameters assumed to be strings, numbers, operands of exact arithmetic, anything but
-	 * strings that are misread as blobs (param.h), dates, times, anything but numbers, anything
-	 * but strings, doubles, and anything but doubles, by plan_param_bit. */
-	uint64_t text_params, number_params, sum_params, zero_free_params, date_params, time_params,
-		bytes_params, stringless_params, real_params, realless_params;
+	 * blobs that may mean something else (param.h), dates, times, anything but numbers,
+	 * anything but strings, doubles, and anything but doubles, by plan_param_bit. */
+	uint64_t text_params, number_params, sum_params, unambiguous_params, date_params,
+		time_params, bytes_params, stringless_params, real_params, realless_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
 	struct buf sql;	 /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];

@@ -84,4 +84,6 @@ is "$(m -e "SET NAMES utf8; SELECT 'a' = 'A '")" 1 'with mysql_compat, literals 
 like "$(m conversions -e "CREATE TABLE zeros (a DATE, b DATE); INSERT IGNORE INTO zeros VALUES (NULL, 0);
 	UPDATE zeros SET a = b")" 'ERROR 1292' 'and NO_ZERO_DATE applies to a copied date'
 PYTHONPATH=$ROOT/tests/e2e/sqlfuzz python_checks eight_bytes.py
+expect_failure 'arithmetic reads these eight bytes as a large number' \
+	is "$(m main -e 'SELECT b + 0 FROM sources')" 0 'a binary string that begins with no digit is 0'
 finish

@@ -62,6 +62,5 @@ bool params_looks_large(const struct param *p)
 {
 	uint64_t large;
 
-	return p->value.type == VALUE_BLOB && (p->type & 0xff) != TYPE_LONGLONG &&
-	       number_read_large(p->value.s, &large);
+	return p->value.type == VALUE_BLOB && number_read_large(p->value.s, &large);
 }

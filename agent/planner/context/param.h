@@ -27,7 +27,7 @@ bool params_suits_bytes(const struct param *p);
 bool params_suits_sum(const struct param *p);
 /* Is it a blob only because of a zero byte? */
 bool params_is_text_with_zero(const struct param *p);
-/* A string whose bytes are also those of a large number (common/mysql/number.h). */
+/* A large number (common/mysql/number.h), or a string with the bytes of one. */
 bool params_looks_large(const struct param *p);
 
 #endif

@@ -357,7 +357,9 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 		v = clock_utc(m, typed_with(v, stored_convert(m, v, t, &local, row)));
 	}
 	/* my_store takes some blobs of eight bytes for large numbers. */
-	if (my_type_text(column->type) && (my_type_binary(v.type) || parameter_looks_large(m, v)))
+	if (my_type_text(column->type))
+		v = parameter_as_string(m, v);
+	if (my_type_text(column->type) && my_type_binary(v.type))
 		v.term = TERM(m, "CAST(% AS TEXT)", v);
 	if (is_stamp(m, column) && !v.not_null)
 		v.term = TERM(m, "ifnull(%,%)", v, stamp(m, column));

@@ -139,6 +139,7 @@ static const struct term *open_text(struct emit *m, struct typed t)
 
 struct typed convert_to_text(struct emit *m, struct typed t)
 {
+	t = parameter_as_string(m, t);
 	if (t.digits) {
 		t.term = TERM(m, "'%'", t);
 	} else if (t.type.open_scale && !t.quotient) {
@@ -163,6 +164,7 @@ struct typed convert_to_text(struct emit *m, struct typed t)
 
 struct typed convert_to_json(struct emit *m, struct typed t)
 {
+	t = parameter_as_string(m, t);
 	if (t.type.validated)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'GeoJSON'; use ST_AsText");

@@ -108,8 +108,51 @@ static bool is_untyped(const struct emit *m, struct typed t)
 	       !m->plain;
 }
 
+static bool is_sent_as_blob(const struct param *p)
+{
+	unsigned type = p->type & 0xff;
+
+	return type >= TYPE_TINY_BLOB && type <= TYPE_BLOB;
+}
+
+/* The bound value, if SQLite gets it as a blob that may mean something else. */
+static const struct param *misread_blob(struct emit *m, struct typed t)
+{
+	if (!is_untyped(m, t))
+		return NULL;
+
+	const struct param *p = param_of(m, t.node);
+	m->d->unambiguous_params |= plan_param_bit(t.node->number);
+	if (!p || !(params_looks_large(p) || params_is_text_with_zero(p)))
+		return NULL;
+	m->d->uncacheable = true;
+	return params_looks_large(p) || !is_sent_as_blob(p) ? p : NULL;
+}
+
+static struct typed with_meaning(struct emit *m, const struct param *p, struct typed t)
+{
+	const struct ast *x = t.node;
+
+	if (!as_sent(m, p, &t))
+		t = params_is_text_with_zero(p) ? VALUE(m, collate_text(m), "CAST(% AS TEXT)", t)
+						: typed_with(typed_of(MY_LONGBLOB), t.term);
+	t.node = x;
+	return t;
+}
+
+struct typed parameter_as_string(struct emit *m, struct typed t)
+{
+	const struct param *p = misread_blob(m, t);
+
+	return p ? with_meaning(m, p, t) : t;
+}
+
 struct typed parameter_passed(struct emit *m, struct typed t)
 {
+	const struct param *blob = misread_blob(m, t);
+
+	if (blob && params_looks_large(blob))
+		return with_meaning(m, blob, t);
 	if (!is_untyped(m, t))
 		return t;
 
@@ -122,20 +165,6 @@ struct typed parameter_passed(struct emit *m, struct typed t)
 	struct typed string = typed_with(collate_text(m), t.term);
 	string.node = t.node;
 	return string;
-}
-
-bool parameter_looks_large(struct emit *m, struct typed t)
-{
-	const struct plan_session *s = m->c->session;
-	bool itself = is_untyped(m, t), any = false;
-
-	if (!itself && (!typed_is_text(t) || t.column || m->plain))
-		return false;
-	m->d->zero_free_params |= itself ? plan_param_bit(t.node->number) : UINT64_MAX;
-	for (uint32_t i = 0; i < s->params_n; i++)
-		any |= (!itself || i == t.node->number) && params_looks_large(&s->params[i]);
-	m->d->uncacheable |= any;
-	return any;
 }
 
 struct typed parameter_as_double(struct emit *m, struct typed t)
@@ -351,6 +380,8 @@ struct typed parameter_compared(struct emit *m, struct typed t, struct typed wit
 {
 	struct typed date = typed_of(MY_DATETIME);
 
+	if (typed_is_text(with))
+		return parameter_as_string(m, t);
 	if (!my_type_moment(with.type) || with.type.base == MY_TIME || emit_is_legacy(m))
 		return parameter_operand(m, t.node, t, with);
 	m->d->uncacheable |= with.type.base == MY_DATE;

@@ -13,9 +13,10 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x);
 /* Gives a string parameter its type where NULLIF, COALESCE or a subquery passes it on. Whatever
  * uses their result would otherwise compare it with dates and numbers without converting it. */
 struct typed parameter_passed(struct emit *m, struct typed t);
-/* Is it a bound string that would pass for a large number, or a text that may be one of those? That
- * gets a plan of its own. */
-bool parameter_looks_large(struct emit *m, struct typed t);
+/* SQLite gets a blob for an integer from 2^63 on, and for a string with a NUL. Where a string
+ * belongs, these and bytes that look like such an integer get their type, and a plan of their
+ * own. */
+struct typed parameter_as_string(struct emit *m, struct typed t);
 /* What is calculated from a bound double is a double, and is rounded like one. */
 struct typed parameter_as_double(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */

@@ -19,7 +19,7 @@ static bool is_param_with_zero(struct emit *m, const struct ast *x)
 
 	if (!x || x->kind != AST_PARAM)
 		return false;
-	m->d->zero_free_params |= plan_param_bit(x->number);
+	m->d->unambiguous_params |= plan_param_bit(x->number);
 	if (x->number >= s->params_n || !params_is_text_with_zero(&s->params[x->number]))
 		return false;
 	m->d->uncacheable = true;

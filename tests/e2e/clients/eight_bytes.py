@@ -15,21 +15,40 @@ def stored(sql, *parameters):
     return result.error or client.run("SELECT note FROM eight").rows[0][0]
 
 
-for sql in ("USE main", "CREATE TABLE eight(note VARCHAR(30)) CHARSET utf8mb4", "SET sql_mode = TRADITIONAL",
+for sql in ("USE main", "SET sql_mode = TRADITIONAL",
+            "CREATE TABLE eight(note VARCHAR(30), id BINARY(8)) CHARSET utf8mb4",
             "CREATE TABLE sources(b VARBINARY(8), n BIGINT UNSIGNED, t TEXT) CHARSET utf8mb4",
             f"INSERT INTO sources VALUES (x'{NUMBER:x}', {NUMBER}, x'{NUMBER:x}')",
-            "PREPARE put FROM 'INSERT INTO eight VALUES (?)'", "SELECT b, n, t INTO @b, @n, @t FROM sources"):
+            "PREPARE put FROM 'INSERT INTO eight(note) VALUES (?)'",
+            "SELECT b, n, t INTO @b, @n, @t FROM sources"):
     assert not client.run(sql).error, sql
 
 check("a parameter keeps its type, also after a cached plan",
-      [stored("INSERT INTO eight VALUES (?)", value) for value in ("a", TEXT, NUMBER, TEXT, b"\xff" * 8)],
+      [stored("INSERT INTO eight(note) VALUES (?)", value)
+       for value in ("a", TEXT, NUMBER, TEXT, b"\xff" * 8)],
       ["a", TEXT, str(NUMBER), TEXT, 1366])
 wanted = [TEXT, str(NUMBER), TEXT]
-check("so does a column", [stored(f"INSERT INTO eight SELECT {name} FROM sources") for name in "bnt"], wanted)
-check("and a variable", [stored(f"INSERT INTO eight VALUES (@{name})") for name in "bnt"], wanted)
+check("so does a column",
+      [stored(f"INSERT INTO eight(note) SELECT {name} FROM sources") for name in "bnt"], wanted)
+check("and a variable",
+      [stored(f"INSERT INTO eight(note) VALUES (@{name})") for name in "bnt"], wanted)
 check("also with EXECUTE", [stored(f"EXECUTE put USING @{name}") for name in "bnt"], wanted)
 for expression in "IF(RAND() < 2, '🐑\\ta\\0b', '')", "CONCAT('🐑\\ta\\0', 'b')", "'🐑\\ta\\0b'":
-    check(f"and {expression!a}", stored(f"INSERT INTO eight SELECT {expression}"), TEXT)
-check("and a parameter in an expression",
-      [stored("INSERT INTO eight VALUES (COALESCE(?, ''))", value) for value in ("a", TEXT, NUMBER)],
-      ["a", TEXT, str(NUMBER)])
+    check(f"and {expression!a}", stored(f"INSERT INTO eight(note) SELECT {expression}"), TEXT)
+
+# The results are MySQL 8.4's. The key must not change how the other parameter is read.
+for expression in ("COALESCE(?, '')", "COALESCE(?, NULL)", "IF(1, ?, '')", "(SELECT ?)", "(SELECT MAX(?))",
+                   "ANY_VALUE(?)", "GREATEST(?, '')", "CONCAT(?, '')", "TRIM(?)", "CAST(? AS CHAR)"):
+    check(f"a parameter in {expression}",
+          [stored(f"INSERT INTO eight(id, note) VALUES (?, {expression})", key, value)
+           for key in (b"a" * 8, b"\xff" * 8) for value in ("a", TEXT, NUMBER, 1e20)],
+          ["a", TEXT, str(NUMBER), "1e20"] * 2)
+check("one expression can hold both kinds",
+      [stored("INSERT INTO eight(note) VALUES (IF(? = '', ?, ?))", TEXT, *values)
+       for values in ((TEXT, NUMBER), (NUMBER, TEXT))], [str(NUMBER), TEXT])
+for expression, values, result in (("CONCAT(?, ?)", ("🐑", "\ta\0b"), TEXT),
+                                   ("LEFT(?, 5)", (TEXT + "xx",), TEXT),
+                                   ("JSON_UNQUOTE(JSON_QUOTE(?))", (TEXT,), TEXT),
+                                   ("JSON_ARRAY(?)", (NUMBER,), f"[{NUMBER}]")):
+    check(f"{expression} keeps the type",
+          stored(f"INSERT INTO eight(note) VALUES ({expression})", *values), result)

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/expr/operator.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/pattern.h"
 #include "agent/planner/expr/times.h"
 
@@ -393,7 +394,7 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 	if (typed_is_large(t) && call_is(x, "JSON_UNQUOTE"))
 		return convert_to_text(m, t);
 	if (slice_begins(slice_str(c->name), "JSON_"))
-		return call_json_argument(m, x, place, t);
+		return call_json_argument(m, x, place, parameter_as_string(m, t));
 	if (m->strict && !emit_is_legacy(m) && call_is(x, "LN LOG LOG2 LOG10"))
 		return VALUE(m, t, "my_positive(%)", t);
 	if (place == 0 && call_is(x, "HOUR MINUTE SECOND MICROSECOND TIME_FORMAT"))

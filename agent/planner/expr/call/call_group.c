@@ -4,6 +4,7 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/expr/operator.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
@@ -83,7 +84,7 @@ static struct typed sum(struct emit *m, const struct ast *x, bool average)
 /* Of decimals that may be strings, the keys are compared. */
 struct typed group_extreme(struct emit *m, const struct ast *x, const struct term *over)
 {
-	struct typed t = resolve_raw(m, x->first);
+	struct typed t = parameter_passed(m, resolve_raw(m, x->first));
 
 	t = convert_settle(m, clock_is_fixed(m) && !over ? t : clock_local(m, t));
 	bool keyed = t.keyed, utc = t.utc;

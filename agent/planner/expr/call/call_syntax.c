@@ -310,7 +310,7 @@ static struct typed first_value(struct emit *m, const struct ast *x)
 /* NAME_CONST('name', x), ANY_VALUE(x) */
 static struct typed named(struct emit *m, const struct ast *x)
 {
-	return resolve(m, x->first->next ? x->first->next : x->first);
+	return parameter_passed(m, resolve(m, x->first->next ? x->first->next : x->first));
 }
 
 /* GREATEST(a, b, …), LEAST(a, b, …) */
