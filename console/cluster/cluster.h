@@ -36,7 +36,7 @@ struct cluster_view {
 	struct cluster_node nodes[CONF_NODES_MAX]; /* in the order of conf, without removed nodes */
 	/* Set by cluster_judge: */
 	enum health health;
-	bool serves_well; /* healthy, or degraded only by its backup, diverged data or agent.ini */
+	bool serves_well; /* healthy, or degraded only by what node_is_impaired leaves out */
 	char verdict[600];
 };
 

@@ -67,16 +67,25 @@ static bool is_note(const json_t *problem)
 	return strcmp(json_field_text(problem, "grade"), "note") == 0;
 }
 
+/* Waiting does not end these, so they must not hold up a start or a rolling restart. */
+static bool is_lasting(const json_t *problem)
+{
+	static const char *const kinds[] = {"agent_ini",    "backup",	"data_suspect",
+					    "disk_failing", "diverged", "link_slow"};
+
+	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+		if (strcmp(json_field_text(problem, "kind"), kinds[i]) == 0)
+			return true;
+	return false;
+}
+
 bool node_is_impaired(const struct cluster_node *node)
 {
 	const json_t *list = node->said ? node->said->problems : NULL;
 
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const json_t *p = json_array_get(list, i);
-		const char *kind = json_field_text(p, "kind");
-		if (!is_note(p) && strcmp(kind, "backup") != 0 && strcmp(kind, "diverged") != 0 &&
-		    strcmp(kind, "data_suspect") != 0 && strcmp(kind, "agent_ini") != 0 &&
-		    strcmp(kind, "link_slow") != 0)
+		if (!is_note(p) && !is_lasting(p))
 			return true;
 	}
 	return false;

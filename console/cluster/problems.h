@@ -13,7 +13,8 @@ void cluster_settle_lag(struct cluster_view *view);
 
 /* "stops": the node cannot do its work; "warns": it works, but the cluster is degraded; "note". */
 bool node_has_grade(const struct cluster_node *node, const char *grade);
-/* Does it have a problem above a note, other than the backup, a slow link or diverged data? */
+/* Does it have a problem above a note, other than the backup, agent.ini, a slow link, past repairs
+ * or diverged data? */
 bool node_is_impaired(const struct cluster_node *node);
 bool node_has_problem(const struct cluster_node *node, const char *kind);
 

@@ -39,6 +39,7 @@ for seconds in 22 90; do
 	[[ $code = 0 && $out = *'; 0 log entries were truncated'* ]] || break
 done
 is "$code" 0 'a run under faults holds'
+[ "$code" = 0 ] || tail -n 3 <<<"$err" | sed 's/^/# /'
 is "$(j '$_->{ok} ? 1 : 0')" 1 'and says so in its JSON'
 is "$(j 'scalar grep { $_->{ok} } @{$_->{steps}}')" 7 'all steps are done'
 is "$(j 'join " ", map { $_->{name} } @{$_->{workloads}}')" 'register append bank set counter' \

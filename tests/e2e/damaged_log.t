@@ -98,6 +98,8 @@ rm -r "$C/node3/data/log"
 must start 3
 holds 'an interrupted repair is completed' has_rows 3 2000
 holds 'the third repair reports a failing disk' until_true 60 has_problem 3 disk_failing
+run_is 0 'which does not hold up a rolling restart' d restart 2 --rolling --yes
+like "$(d doctor 2>&1)" 'repaired 3 times' 'but doctor reports it'
 rm -r "$C/node3/data/damaged"
 holds 'deleting the records ends that' wait_health healthy
 
