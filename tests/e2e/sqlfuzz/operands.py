@@ -106,6 +106,8 @@ LISTED = {
     'MySQL cuts the sort key of REPLACE': (r'\bREPLACE\([^)]*\be\b', 'BY|DISTINCT| x '),
     'MySQL wraps the hours of a TIME in JSON, and takes STRCMP for a boolean': ('^t:|STRCMP', IN_JSON),
     'MySQL takes the text of a double for bytes in JSON': (r'(CASE|UPPER|LOWER)\(\S+e0\)', IN_JSON),
+    'MySQL takes ADDTIME and SUBTIME of the same arguments for one expression in a condition':
+        (r'WHERE.*\b(ADD|SUB)TIME(\([^()]*\)) <=> (?!\1)(ADD|SUB)TIME\2',),
     'MySQL loses rows in an IN list of TIME': (r'^t:.*(dt6|\.\d|\bd\b|\bf\b|wide|single).* IN \(',),
     'MySQL converts JSON as a string in COALESCE': ('^j:', 'COALESCE|IFNULL', AS_NUMBER + '|WHERE'),
     'MySQL converts a string from date arithmetic by whether it stores a derived table':
