@@ -26,4 +26,9 @@ for address in "$C/cluster.ini?namespace={}" "http://127.0.0.1:$((base + 2))/{}"
 	try 2 drover-mysql "$address"
 done
 
+# A key of müll needs a row of users for each row of b, but users' keys allow fewer rows than b gets.
+seed=711923
+SEEDS=1 expect_failure "'load schema' does not reduce a table's rows to fit another's keys" \
+	try 1 drover-mysql "mysql://root@127.0.0.1:$((base + 3))/{}"
+
 finish
