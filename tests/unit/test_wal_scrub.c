@@ -1,6 +1,7 @@
 /* The scrubber finds every changed byte of an open log, and a damaged segment can be given up. */
 #include "agent/wal/damage.h"
 
+#include "agent/wal/segment.h"
 #include "common/prng.h"
 #include "tests/unit/disk_faulty.h"
 
@@ -12,12 +13,14 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 
 #define ENTRY_BYTES 1000
 #define ENTRIES 150	    /* two full segments, and a part of the third */
 #define WRITTEN_BYTES 30000 /* all three have that many */
 #define TERM 4
 #define VOTE 2
+#define SECOND "/log/0000000000000002.seg"
 
 static struct faulty *disk;
 static struct wal *w;
@@ -127,9 +130,78 @@ static void every_changed_byte_is_found(void **state)
 static void an_unreadable_segment_is_damaged(void **state)
 {
 	(void)state;
+	for (unsigned after = 0; after < 2; after++) { /* in the header page, and in a frame */
+		begin();
+		faulty_fail(disk, FAULTY_READ, after, EIO);
+		assert_int_equal(scrub(1), 1);
+		end();
+	}
+}
+
+static void a_shortened_segment_is_found_once(void **state)
+{
+	static const uint64_t sizes[] = {0, 100, SEGMENT_HEADER_BYTES, WRITTEN_BYTES};
+	struct wal_damage damage;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
+		begin();
+		assert_true(faulty_set_size(disk, SECOND, sizes[i]));
+		assert_int_equal(scrub(1), 1);
+		assert_int_equal(scrub(1), 0);
+		assert_true(wal_damaged(w, &damage));
+		end();
+	}
+}
+
+static void a_misplaced_header_page_is_damage(void **state)
+{
+	uint8_t page[SEGMENT_HEADER_BYTES];
+	struct wal_damage damage;
+
+	(void)state;
 	begin();
-	faulty_fail(disk, FAULTY_READ, 1, EIO);
+	assert_true(faulty_peek(disk, "/log/0000000000000001.seg", 0, page, sizeof page));
+	assert_true(faulty_poke(disk, SECOND, 0, page, sizeof page));
 	assert_int_equal(scrub(1), 1);
+	assert_true(wal_damaged(w, &damage));
+	assert_non_null(strstr(damage.why.text, "header page of another segment"));
+	end();
+}
+
+/* Otherwise a shortage of memory or descriptors would cost a segment. */
+static void other_errors_are_no_damage(void **state)
+{
+	static const enum faulty_op ops[] = {FAULTY_OPEN, FAULTY_READ};
+	static const int errors[] = {EMFILE, ENOMEM};
+	struct wal_damage damage;
+	uint64_t bytes = 0;
+	struct err e;
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++) {
+		begin();
+		faulty_fail(disk, ops[i / 2], 0, errors[i % 2]);
+		assert_true(wal_scrub(w, &(struct wal_scrub){0}, 1, &bytes, &e) < 0);
+		assert_int_equal(e.sys_errno, errors[i % 2]);
+		assert_false(wal_damaged(w, &damage));
+		assert_int_equal(scrub(1), 0);
+		end();
+	}
+}
+
+static void a_file_system_with_larger_pages_is_read_through_the_cache(void **state)
+{
+	struct wal_damage damage;
+
+	(void)state;
+	begin();
+	faulty_fail(disk, FAULTY_READ, 0, EINVAL);
+	assert_int_equal(scrub(1u << 20), 0);
+	assert_false(wal_damaged(w, &damage));
+	flip(1, 9000);
+	faulty_fail(disk, FAULTY_READ, 0, EINVAL);
+	assert_int_equal(scrub(1u << 20), 1);
 	end();
 }
 
@@ -143,7 +215,7 @@ static void a_start_reports_damage_by_its_reason(void **state)
 	flip(2, 9000);
 	assert_int_equal(open_log(&e), ERR_CORRUPT);
 	assert_int_equal(e.detail.reason, REASON_DAMAGED);
-	assert_true(faulty_remove(disk, "/log/0000000000000002.seg"));
+	assert_true(faulty_remove(disk, SECOND));
 	assert_int_equal(open_log(&e), ERR_CORRUPT);
 	assert_int_not_equal(e.detail.reason, REASON_DAMAGED);
 	end();
@@ -188,6 +260,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_changed_byte_is_found),
 		cmocka_unit_test(an_unreadable_segment_is_damaged),
+		cmocka_unit_test(a_shortened_segment_is_found_once),
+		cmocka_unit_test(a_misplaced_header_page_is_damage),
+		cmocka_unit_test(other_errors_are_no_damage),
+		cmocka_unit_test(a_file_system_with_larger_pages_is_read_through_the_cache),
 		cmocka_unit_test(a_start_reports_damage_by_its_reason),
 		cmocka_unit_test(giving_up_a_segment_keeps_the_vote_and_later_entries),
 	};
