@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/mount/load.h"
+#include "console/mount/lookup.h"
 #include "console/mount/pages.h"
 
 #include <errno.h>
@@ -58,7 +59,11 @@ void ask_start(struct ask *a, const struct fs_op *ops, size_t n)
 
 void ask_fail(struct ask *a, int error)
 {
-	fuse_reply_err(a->req, error == ENOENT ? ESTALE : error);
+	if (error == ENOENT || error == ESTALE) {
+		error = ESTALE;
+		lookup_forget(a->mount, a->caller.thread);
+	}
+	fuse_reply_err(a->req, error);
 }
 
 /* --- attributes --- */

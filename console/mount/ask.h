@@ -37,7 +37,7 @@ void ask_put(struct ask *a);
 void ask_start(struct ask *a, const struct fs_op *ops, size_t n);
 
 /* Answers an error about an inode that the kernel has looked up. If it no longer exists, that is
- * ESTALE, after which the kernel resolves the path once more. */
+ * ESTALE, after which the kernel resolves the path once more. That lookup asks the cluster. */
 void ask_fail(struct ask *a, int error);
 
 /* Takes the attributes in the answer about inode `ino`, and the map in it if it has one, and calls

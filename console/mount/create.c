@@ -78,7 +78,7 @@ static void open_existing(struct ask *a, const struct fs_attr *attr)
 	if (open)
 		inode_put(open);
 	if (shared || !create_may_open(&a->caller, attr)) {
-		fuse_reply_err(a->req, ESTALE);
+		ask_fail(a, ESTALE);
 		return;
 	}
 	a->answer = answer_existing;

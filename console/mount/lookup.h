@@ -49,7 +49,7 @@ void lookup_listed(struct mount *m, pid_t thread, uint64_t parent, struct slice 
 void lookup_created(struct mount *m, pid_t thread, uint64_t parent, uint64_t asked_us);
 /* The thread changes a name or attributes, so its last lookups were not for a stat. */
 void lookup_changed(struct mount *m, pid_t thread);
-/* The thread has taken a lock: nothing that was fetched before may be used. */
+/* The thread has taken a lock or got ESTALE: nothing that was fetched before may be used. */
 void lookup_forget(struct mount *m, pid_t thread);
 
 #endif

@@ -77,6 +77,8 @@ passes steps local --seeds $((28 * times))
 passes steps local local local --seeds $((14 * times))
 
 passes replay A B C <"$ROOT/tests/e2e/fs_model/regressions.txt"
+is "$(env -C "$WORK" /usr/bin/python3 -B "$ROOT/tests/e2e/fs_missed_name.py" A B "$(pid_of 1)" "$(pid_of 2)" "$(pid_of 3)")" \
+	'success success EACCES' "a name that was just missed is another user's file"
 passes steps A --seeds $((14 * times))
 passes steps A B --seeds $((28 * times))
 passes steps A B C --seeds $((14 * times))
