@@ -3,7 +3,8 @@
  * They choose pages at random, by the fault's seed and the node's id, among the namespaces'
  * database files and their SQLite WALs, or among the written pages of the Raft log. A page counts
  * only if its bytes have changed, and no page is chosen twice. Each is logged with its file and
- * offset. What the node has cached stays intact, as it would if the disk itself had failed.
+ * offset. What the node has cached stays intact, as it would if the disk itself had failed. So the
+ * next append to the log may undo damage to its last page (agent/wal/append.h).
  *
  * A child process does the writing, because closing any descriptor of a database file drops all
  * POSIX locks that the process has on it.

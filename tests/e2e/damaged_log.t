@@ -138,7 +138,8 @@ holds 'and keeps its rows' has_rows 1 1000
 insert 1000
 must backup enable "$WORK/repository"
 has_problem_or_records() { has_problem 1 log_damaged || has_records 1 2; }
-must fault add 1 zero-page 1 in log
+# Two pages, since the next append may write the last one again, and so undo its damage.
+must fault add 1 zero-page 2 in log
 scrub_now
 wait_for 60 has_problem_or_records
 run_is 0 'a stop finishes the repair first' d restart 1 --yes
