@@ -243,8 +243,8 @@ static int connect_next(struct txn_client *c, struct err *e)
 	const struct workload_options *o = c->workload->options;
 	char sql[100];
 	bool missing;
-	const struct source_options node = {.address = o->mysql[c->next_node++ % o->mysql_n],
-					    .timeout_ms = o->timeout_ms};
+	const struct connect_options node = {.address = o->mysql[c->next_node++ % o->mysql_n],
+					     .timeout_ms = o->timeout_ms};
 	int rc = mysql_link_open(&c->link, &node, database(c), &missing, e);
 
 	snprintf(sql, sizeof sql, "SET SESSION TRANSACTION ISOLATION LEVEL %s",

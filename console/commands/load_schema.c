@@ -44,8 +44,8 @@ static int read_database(const struct cli *cli, struct found_database **ret_data
 
 	if (!t)
 		return err_set(e, ERR_NOMEM, "out of memory");
-	t->source = (struct source_options){.address = cli->argv[0],
-					    .timeout_ms = (uint32_t)timeout_ms};
+	t->source = (struct connect_options){.address = cli->argv[0],
+					     .timeout_ms = (uint32_t)timeout_ms};
 	if (timeout_ms == 0 || timeout_ms > 3600000)
 		rc = err_set(e, ERR_INVALID, "--timeout must be greater than 0 and at most 1h");
 	if (!rc && password)

@@ -47,7 +47,7 @@ static int find_address(const struct cluster_conf *conf, const json_t *login,
 			       rpc);
 	snprintf(address, sizeof address, "%.*s:%u", (int)(port - host), host,
 		 conf_address_port(mysql));
-	int rc = mysql_address_parse(a, &(struct source_options){.address = address}, e);
+	int rc = mysql_address_parse(a, &(struct connect_options){.address = address}, e);
 	if (rc)
 		return rc;
 	bool plain = !conf_tls_on(&conf->tls) && host_is_loopback(mysql) && !contained;

@@ -123,7 +123,7 @@ static void add_option(struct buf *url, const char *name, const char *value)
 
 static int parse(struct buf *url, struct mysql_address *ret_address, struct err *e)
 {
-	return mysql_address_parse(ret_address, &(struct source_options){.address = buf_str(url)},
+	return mysql_address_parse(ret_address, &(struct connect_options){.address = buf_str(url)},
 				   e);
 }
 

@@ -57,7 +57,7 @@ static int open_connection(void **ret_link, const struct channel_options *o,
 	*c = (struct connection){.o = o, .address = host->address, .level = -1};
 	buf_init(&c->text, SQL_REQUEST_BYTES_MAX);
 	put_url(&c->text, o, host);
-	const struct source_options source = {
+	const struct connect_options source = {
 		.address = buf_str(&c->text), .password = o->password, .timeout_ms = o->timeout_ms};
 	int rc = mysql_link_open(&c->mysql, &source, o->namespace, &c->missing, e);
 	if (rc == 0 && strncmp(c->mysql.version, "drover ", 7) != 0)

@@ -38,7 +38,7 @@ static int pin(const char *address, const char *fingerprint, struct err *e)
 	struct mysql_link link = {0};
 	struct mysql_address a;
 
-	if (mysql_address_parse(&a, &(struct source_options){.address = address}, e))
+	if (mysql_address_parse(&a, &(struct connect_options){.address = address}, e))
 		return e->code;
 	snprintf(a.fingerprint, sizeof a.fingerprint, "%s", fingerprint);
 	int rc = mysql_link_connect(&link, &a, TIMEOUT_MS, e);

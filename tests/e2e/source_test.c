@@ -24,7 +24,7 @@
 
 struct run {
 	const struct source_kind *kind;
-	struct source_options options;
+	struct connect_options options;
 	struct source *source;
 	const struct schema *schema;
 	const struct data_table *table;

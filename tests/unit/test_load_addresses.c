@@ -21,7 +21,7 @@ static char password[ADDRESS_VALUE_MAX]; /* that the last address had; not known
 
 static int parse_as(const char *kind, const char *address)
 {
-	const struct source_options o = {.address = address, .timeout_ms = 1000};
+	const struct connect_options o = {.address = address, .timeout_ms = 1000};
 	int rc;
 
 	e = (struct err){0};
@@ -149,7 +149,7 @@ static void the_strictest_tls_option_of_mysql_applies(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int rc = mysql_address_parse(
-			&a, &(struct source_options){.address = cases[i].address}, &e);
+			&a, &(struct connect_options){.address = cases[i].address}, &e);
 		if (rc || a.tls != cases[i].tls)
 			fail_msg("%s: %s", cases[i].address, rc ? e.text : "another mode");
 	}

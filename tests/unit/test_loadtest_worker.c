@@ -125,7 +125,7 @@ static int db_check(const struct data_table *t, uint32_t batch, struct err *e)
 
 extern const struct source_kind memory;
 
-static int db_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int db_open(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct source *s;
 

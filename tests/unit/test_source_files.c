@@ -64,7 +64,7 @@ static struct source *open_source(const struct source_kind *kind, uint32_t worke
 	struct source *s = NULL;
 	struct err e = {0};
 
-	if (kind->open(&s, &(struct source_options){.address = directory, .worker = worker}, &e) <
+	if (kind->open(&s, &(struct connect_options){.address = directory, .worker = worker}, &e) <
 	    0)
 		fail_msg("%s", e.text);
 	return s;

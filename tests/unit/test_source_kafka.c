@@ -91,7 +91,7 @@ static int tear_down(void **state)
 
 static struct source *open_source(uint32_t timeout_ms)
 {
-	struct source_options o = {.address = address, .timeout_ms = timeout_ms, .worker = 1};
+	struct connect_options o = {.address = address, .timeout_ms = timeout_ms, .worker = 1};
 	struct source *s = NULL;
 	struct err e = {0};
 

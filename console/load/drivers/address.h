@@ -47,7 +47,17 @@ struct address {
 	const char *options; /* what follows the ?, still encoded; "": none */
 };
 
-/* What a source accepts. */
+/* Where a client connects. The strings must outlive the client, which may connect again. */
+struct connect_options {
+	/* A URL or a directory, with which database to use: mysql://root@127.0.0.1:3306/loadtest.
+	 * Never empty, so that no library falls back to an address of its own. */
+	const char *address;
+	const char *password; /* NULL: the one in the address, or none */
+	uint32_t timeout_ms;  /* for one batch or one operation */
+	uint32_t worker;      /* from 1; in a directory, each worker writes files of its own */
+};
+
+/* What a client accepts. */
 struct address_form {
 	const char *schemes[12]; /* ends with NULL */
 	const char *example;	 /* for messages: "mysql://root@127.0.0.1:3306/loadtest" */

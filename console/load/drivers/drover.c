@@ -63,7 +63,7 @@ static void drover_close(struct source *s)
 	free(d);
 }
 
-static int open_link(struct drover *d, const struct source_options *o, struct err *e)
+static int open_link(struct drover *d, const struct connect_options *o, struct err *e)
 {
 	const char *address = o->address ? o->address : "";
 
@@ -78,7 +78,7 @@ static int open_link(struct drover *d, const struct source_options *o, struct er
 		       "http://127.0.0.1:8001 or mysql://127.0.0.1:3307");
 }
 
-static int drover_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int drover_open(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct drover *d = calloc(1, sizeof *d);
 

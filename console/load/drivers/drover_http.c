@@ -61,7 +61,7 @@ static int read_version(struct over_http *h, struct err *e)
 				       h->address.hosts[0].name, h->address.hosts[0].port);
 }
 
-static int http_link_open(struct drover_link **ret_link, const struct source_options *o,
+static int http_link_open(struct drover_link **ret_link, const struct connect_options *o,
 			  struct err *e)
 {
 	struct over_http *h = calloc(1, sizeof *h);

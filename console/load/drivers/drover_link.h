@@ -39,7 +39,7 @@ struct drover_link {
 };
 
 struct drover_protocol {
-	int (*open)(struct drover_link **ret_link, const struct source_options *o, struct err *e);
+	int (*open)(struct drover_link **ret_link, const struct connect_options *o, struct err *e);
 	void (*close)(struct drover_link *l);
 	void (*version)(struct drover_link *l, char *ret_text, size_t size);
 	/* Adds the bytes of the request to *bytes, which may be NULL. */

@@ -84,7 +84,8 @@ static void native_close(struct drover_link *l)
 	free(n);
 }
 
-static int native_open(struct drover_link **ret_link, const struct source_options *o, struct err *e)
+static int native_open(struct drover_link **ret_link, const struct connect_options *o,
+		       struct err *e)
 {
 	struct native *n = calloc(1, sizeof *n);
 	char path[CONF_PATH_MAX];

@@ -83,7 +83,7 @@ static int take_option(void *ca_file, const char *name, const char *value, struc
 }
 
 int http_open_address(struct http **ret_http, struct address *ret_address,
-		      const struct source_options *o, const struct address_form *form,
+		      const struct connect_options *o, const struct address_form *form,
 		      struct err *e)
 {
 	char place[ADDRESS_PLACE_MAX], server[ADDRESS_PLACE_MAX + 16],

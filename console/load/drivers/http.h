@@ -11,7 +11,6 @@
 #include "common/buf.h"
 #include "common/err.h"
 #include "console/load/drivers/address.h"
-#include "console/load/drivers/source.h"
 
 #define HTTP_HEADERS_MAX 8
 
@@ -27,10 +26,10 @@ struct http_options {
 
 /* Connects with the first request. ERR_NOT_FOUND: libcurl is not installed. */
 int http_open(struct http **ret_http, const struct http_options *o, struct err *e);
-/* The same for a source's address, which is parsed into *ret_address. Its only option is
+/* The same for an address, which is parsed into *ret_address. Its only option is
  * ssl-ca=FILE. ERR_INVALID: the address is wrong. */
 int http_open_address(struct http **ret_http, struct address *ret_address,
-		      const struct source_options *o, const struct address_form *form,
+		      const struct connect_options *o, const struct address_form *form,
 		      struct err *e);
 void http_close(struct http *h);
 

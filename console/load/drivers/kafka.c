@@ -59,7 +59,7 @@ static void kafka_close(struct source *s)
 	free(k);
 }
 
-static int kafka_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int kafka_open(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct kafka *k = calloc(1, sizeof(*k));
 

@@ -249,7 +249,7 @@ static int wait_for_server(struct kafka_client *c, struct err *e)
 	return kafka_client_error(c, error, "connecting", e);
 }
 
-int kafka_client_open(struct kafka_client *c, const struct source_options *o,
+int kafka_client_open(struct kafka_client *c, const struct connect_options *o,
 		      void (*sent)(struct rd_kafka *rk, const struct rd_message *m, void *client),
 		      struct err *e)
 {

@@ -137,7 +137,7 @@ extern struct kafka_library rd; /* after kafka_client_open */
 /* --- a connection --- */
 
 struct kafka_client {
-	struct source_options options;
+	struct connect_options options;
 	struct address address;
 	char place[ADDRESS_HOSTS_MAX * ADDRESS_PLACE_MAX]; /* "host:port,host:port" */
 	bool json;					   /* the address has format=json */
@@ -149,7 +149,7 @@ struct kafka_client {
 
 /* Connects, and waits for an answer. `sent` is called for each message that was written or failed,
  * from within rd.poll and rd.flush, with the client. */
-int kafka_client_open(struct kafka_client *c, const struct source_options *o,
+int kafka_client_open(struct kafka_client *c, const struct connect_options *o,
 		      void (*sent)(struct rd_kafka *rk, const struct rd_message *m, void *client),
 		      struct err *e);
 void kafka_client_close(struct kafka_client *c);

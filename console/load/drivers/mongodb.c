@@ -149,7 +149,7 @@ static struct slice bytes_of(const struct mongo_document *d)
 	return slice_of(mongo.document_data(d), d->len);
 }
 
-static int mongodb_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int mongodb_open(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct mongodb *m = calloc(1, sizeof(*m));
 

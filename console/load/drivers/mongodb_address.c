@@ -35,7 +35,7 @@ static bool has_hosts(const char *location)
 	return false;
 }
 
-static int parse(struct mongodb_address *a, const struct source_options *o, void **ret_uri,
+static int parse(struct mongodb_address *a, const struct connect_options *o, void **ret_uri,
 		 struct err *e)
 {
 	struct mongo_error error = {0};
@@ -64,7 +64,7 @@ static int parse(struct mongodb_address *a, const struct source_options *o, void
 	return address_rejected(o->address, uri ? mongo_warning : error.text, e);
 }
 
-int mongodb_address_open(struct mongodb_address *a, const struct source_options *o,
+int mongodb_address_open(struct mongodb_address *a, const struct connect_options *o,
 			 struct mongo_client **ret_client, struct err *e)
 {
 	static const char *const timeouts[] = {"connectTimeoutMS", "socketTimeoutMS",

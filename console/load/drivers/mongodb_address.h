@@ -16,7 +16,7 @@ struct mongodb_address {
 
 /* Loads the library and makes a client, which connects when it is first used. ERR_INVALID: the
  * address is wrong. ERR_UNREACHABLE: the DNS lookup for mongodb+srv:// failed. */
-int mongodb_address_open(struct mongodb_address *a, const struct source_options *o,
+int mongodb_address_open(struct mongodb_address *a, const struct connect_options *o,
 			 struct mongo_client **ret_client, struct err *e);
 
 #endif

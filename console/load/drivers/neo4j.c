@@ -32,7 +32,7 @@ static void neo4j_close(struct source *s)
 	free(n);
 }
 
-static int neo4j_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int neo4j_open(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct neo4j *n = calloc(1, sizeof(*n));
 

@@ -144,7 +144,7 @@ static int ask_version(struct neo4j_server *s, struct err *e)
 	return 0;
 }
 
-int neo4j_server_open(struct neo4j_server *s, const struct source_options *o, struct err *e)
+int neo4j_server_open(struct neo4j_server *s, const struct connect_options *o, struct err *e)
 {
 	struct address a;
 	struct buf text;

@@ -22,7 +22,7 @@ struct neo4j_server {
 	struct buf body, answer;
 };
 
-int neo4j_server_open(struct neo4j_server *s, const struct source_options *o, struct err *e);
+int neo4j_server_open(struct neo4j_server *s, const struct connect_options *o, struct err *e);
 void neo4j_server_close(struct neo4j_server *s);
 
 /* A request is put together in s->body: begin, the Cypher statement (the caller appends it with

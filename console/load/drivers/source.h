@@ -20,22 +20,13 @@
 #define DROVER_CONSOLE_LOAD_DRIVERS_SOURCE_H
 
 #include "console/load/datagen/rows.h"
+#include "console/load/drivers/address.h"
 #include "console/load/drivers/sql_text.h"
 
 #include <jansson.h>
 
 #define SOURCE_ADDRESS_MAX 1024
 #define SOURCE_BATCH_MAX 100000 /* rows */
-
-/* The strings must outlive the source, which may connect again. */
-struct source_options {
-	/* A URL or a directory, with which database to use: mysql://root@127.0.0.1:3306/loadtest.
-	 * Never empty, so that no library falls back to an address of its own. */
-	const char *address;
-	const char *password; /* NULL: the one in the address, or none */
-	uint32_t timeout_ms;  /* for one batch or one operation */
-	uint32_t worker;      /* number of the worker, from 1, for sources that write a file each */
-};
 
 struct source {
 	const struct source_kind *kind;
@@ -76,7 +67,7 @@ struct source_kind {
 	 * is written. ERR_INVALID, ERR_LIMIT: the text names table, column and the limit. */
 	int (*check)(const struct data_table *t, uint32_t batch, struct err *e);
 
-	int (*open)(struct source **ret_source, const struct source_options *o, struct err *e);
+	int (*open)(struct source **ret_source, const struct connect_options *o, struct err *e);
 	void (*close)(struct source *s); /* never waits for an answer */
 	/* Product and version of the server: "PostgreSQL 15.18". */
 	void (*version)(struct source *s, char *ret_text, size_t size);

@@ -353,7 +353,7 @@ static bool may_have_older_rows(const struct worker_options *o)
 	return o->existing == TABLES_APPEND && (!o->mix.duration_ms || o->update_existing);
 }
 
-int prepare_look(const struct source_kind *kind, const struct source_options *source,
+int prepare_look(const struct source_kind *kind, const struct connect_options *source,
 		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, bool appends,
 		 struct err *e)
 {

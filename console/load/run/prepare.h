@@ -26,7 +26,7 @@
 /* For `drover load run`, before it starts any worker: tells at once, and once, that the server does
  * not answer or that tables have rows. Changes nothing. appends: the error is worded for
  * --append with --duration. */
-int prepare_look(const struct source_kind *kind, const struct source_options *source,
+int prepare_look(const struct source_kind *kind, const struct connect_options *source,
 		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, bool appends,
 		 struct err *e);
 /* Likewise, for --replace: prints a notice if tables will keep their definitions. What goes wrong

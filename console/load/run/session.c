@@ -10,7 +10,7 @@
 #define LOOK_MS 50	 /* interval at which a waiting caller looks whether it should stop */
 
 void session_init(struct session *s, const struct source_kind *kind,
-		  const struct source_options *options, const atomic_bool *stop,
+		  const struct connect_options *options, const atomic_bool *stop,
 		  bool (*stopped)(void), uint64_t patience_ms, uint64_t seed)
 {
 	*s = (struct session){.kind = kind,

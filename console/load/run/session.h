@@ -22,7 +22,7 @@
 
 struct session {
 	const struct source_kind *kind;
-	const struct source_options *options;
+	const struct connect_options *options;
 	/* Either ends all waiting: */
 	const atomic_bool *stop;
 	bool (*stopped)(void); /* may be NULL */
@@ -34,7 +34,7 @@ struct session {
 };
 
 void session_init(struct session *s, const struct source_kind *kind,
-		  const struct source_options *options, const atomic_bool *stop,
+		  const struct connect_options *options, const atomic_bool *stop,
 		  bool (*stopped)(void), uint64_t patience_ms, uint64_t seed);
 void session_done(struct session *s);
 

@@ -30,7 +30,7 @@ struct target {
 	bool schema_optional;
 	struct schema *schema;
 	const struct source_kind *kind;
-	struct source_options source;
+	struct connect_options source;
 	uint32_t tables[DEAL_TABLES_MAX];
 	uint32_t tables_n;
 	uint64_t rows_n;

@@ -24,7 +24,7 @@ struct verify_options {
 	uint64_t rows_n; /* as when they were filled */
 	uint64_t seed;
 	const struct source_kind *kind;
-	struct source_options source;
+	struct connect_options source;
 	const char *results_dir; /* where the ledgers are; NULL: there was no mixed phase */
 	FILE *log;		 /* a line for each table; NULL: none */
 	bool (*stopped)(void);	 /* may be NULL */

@@ -54,7 +54,7 @@ struct worker_options {
 	uint64_t rows_n; /* of each table that does not say itself */
 	uint64_t seed;
 	const struct source_kind *kind;
-	struct source_options source;
+	struct connect_options source;
 	enum worker_tables existing;
 	bool update_existing; /* the mixed phase may overwrite rows that TABLES_APPEND found */
 	uint32_t batch;

@@ -88,7 +88,7 @@ static int execute(struct sql_link *l, const struct sql_query *q, struct sql_slo
 static const struct sql_protocol protocol = {NULL, prepare, execute, control};
 
 static int open_as(const struct source_kind *kind, const struct drover_protocol *over,
-		   struct source **ret_source, const struct source_options *o, struct err *e)
+		   struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct over_drover *d = calloc(1, sizeof *d);
 
@@ -105,12 +105,12 @@ static int open_as(const struct source_kind *kind, const struct drover_protocol 
 	return 0;
 }
 
-static int open_http(struct source **ret_source, const struct source_options *o, struct err *e)
+static int open_http(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return open_as(&sql_link_drover_http, &drover_http, ret_source, o, e);
 }
 
-static int open_native(struct source **ret_source, const struct source_options *o, struct err *e)
+static int open_native(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return open_as(&sql_link_drover_native, &drover_native, ret_source, o, e);
 }

@@ -208,7 +208,7 @@ static void close_link(struct source *s)
 }
 
 static int open_as(const struct source_kind *kind, const char *database, struct source **ret_source,
-		   const struct source_options *o, struct err *e)
+		   const struct connect_options *o, struct err *e)
 {
 	struct over_mysql *m = calloc(1, sizeof *m);
 	bool missing = false;
@@ -230,12 +230,12 @@ static int open_as(const struct source_kind *kind, const char *database, struct 
 	return 0;
 }
 
-static int open_mysql(struct source **ret_source, const struct source_options *o, struct err *e)
+static int open_mysql(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return open_as(&sql_link_mysql, "loadtest", ret_source, o, e);
 }
 
-static int open_drover(struct source **ret_source, const struct source_options *o, struct err *e)
+static int open_drover(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return open_as(&sql_link_drover_mysql, "main", ret_source, o, e);
 }

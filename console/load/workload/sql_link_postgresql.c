@@ -145,7 +145,7 @@ static void close_link(struct source *s)
 	free(s);
 }
 
-static int open_link(struct source **ret_source, const struct source_options *o, struct err *e)
+static int open_link(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct over_postgresql *p = calloc(1, sizeof *p);
 	bool missing = false;

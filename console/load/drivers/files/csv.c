@@ -210,7 +210,7 @@ static const struct files_format format = {
 	.get = get,
 };
 
-static int csv_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int csv_open(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return files_open(ret_source, &source_csv, &format, o, e);
 }

@@ -51,7 +51,7 @@ static int make_directory(struct files *f, struct err *e)
 }
 
 int files_open(struct source **ret_source, const struct source_kind *kind,
-	       const struct files_format *format, const struct source_options *o, struct err *e)
+	       const struct files_format *format, const struct connect_options *o, struct err *e)
 {
 	const char *path = o->address;
 

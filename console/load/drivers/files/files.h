@@ -45,7 +45,7 @@ struct files_format {
 
 /* The functions of a source_kind; open needs to be given the format. */
 int files_open(struct source **ret_source, const struct source_kind *kind,
-	       const struct files_format *format, const struct source_options *o, struct err *e);
+	       const struct files_format *format, const struct connect_options *o, struct err *e);
 int files_check(const struct data_table *t, uint32_t batch, struct err *e);
 void files_close(struct source *s);
 void files_version(struct source *s, char *ret_text, size_t size);

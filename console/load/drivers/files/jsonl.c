@@ -30,7 +30,7 @@ static const struct files_format format = {
 	.get = get,
 };
 
-static int jsonl_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int jsonl_open(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return files_open(ret_source, &source_jsonl, &format, o, e);
 }

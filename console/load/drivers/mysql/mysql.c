@@ -31,7 +31,7 @@ struct mysql {
 	struct source base;
 	struct mysql_link link;
 	struct mysql_link slow; /* for `sql`; opened when it is first needed */
-	struct source_options options;
+	struct connect_options options;
 	enum sql_dialect dialect;
 	uint32_t values_max; /* parameters of one statement */
 	bool missing;	     /* the database */
@@ -87,7 +87,7 @@ static void mysql_close_source(struct source *s)
 }
 
 static int open_as(const struct source_kind *kind, struct source **ret_source,
-		   const struct source_options *o, struct err *e)
+		   const struct connect_options *o, struct err *e)
 {
 	struct mysql *m = calloc(1, sizeof *m);
 	bool drover = kind == &source_drover_mysql;
@@ -108,12 +108,12 @@ static int open_as(const struct source_kind *kind, struct source **ret_source,
 	return 0;
 }
 
-static int open_mysql(struct source **ret_source, const struct source_options *o, struct err *e)
+static int open_mysql(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return open_as(&source_mysql, ret_source, o, e);
 }
 
-static int open_drover(struct source **ret_source, const struct source_options *o, struct err *e)
+static int open_drover(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	return open_as(&source_drover_mysql, ret_source, o, e);
 }
@@ -127,7 +127,7 @@ static void version(struct source *s, char *ret_text, size_t size)
 static int open_other(const struct mysql *m, struct mysql_link *ret_link, struct err *e)
 {
 	bool missing = false;
-	struct source_options o = m->options;
+	struct connect_options o = m->options;
 
 	o.timeout_ms = LONG_TIMEOUT_MS;
 	int rc = mysql_link_open(ret_link, &o, m->link.database, &missing, e);

@@ -173,7 +173,7 @@ static int settle_tls(struct parsing *p, struct err *e)
 	return 0;
 }
 
-int mysql_address_parse(struct mysql_address *a, const struct source_options *o, struct err *e)
+int mysql_address_parse(struct mysql_address *a, const struct connect_options *o, struct err *e)
 {
 	struct parsing p = {.a = a};
 

@@ -5,7 +5,6 @@
 #define DROVER_CONSOLE_LOAD_DRIVERS_MYSQL_MYSQL_ADDRESS_H
 
 #include "console/load/drivers/address.h"
-#include "console/load/drivers/source.h"
 
 /* The values of MySQL's ssl-mode, from weak to strict. */
 enum mysql_tls {
@@ -27,6 +26,6 @@ struct mysql_address {
 };
 
 /* ERR_INVALID: the message says what is wrong. */
-int mysql_address_parse(struct mysql_address *a, const struct source_options *o, struct err *e);
+int mysql_address_parse(struct mysql_address *a, const struct connect_options *o, struct err *e);
 
 #endif

@@ -266,7 +266,7 @@ int mysql_link_connect(struct mysql_link *l, const struct mysql_address *a, uint
 	return rc;
 }
 
-int mysql_link_open(struct mysql_link *l, const struct source_options *o,
+int mysql_link_open(struct mysql_link *l, const struct connect_options *o,
 		    const char *default_database, bool *ret_missing, struct err *e)
 {
 	struct mysql_address a;

@@ -22,7 +22,7 @@ struct mysql_link {
 /* Connects and selects the database in the address, or `default_database` if the address has none.
  * *ret_missing: that database does not exist, so none is selected. The session uses UTC, utf8mb4
  * and strict mode. ERR_INVALID: the address is wrong. */
-int mysql_link_open(struct mysql_link *l, const struct source_options *o,
+int mysql_link_open(struct mysql_link *l, const struct connect_options *o,
 		    const char *default_database, bool *ret_missing, struct err *e);
 /* Only connects: it selects no database, and leaves the session and packet_bytes unset. */
 int mysql_link_connect(struct mysql_link *l, const struct mysql_address *a, uint32_t timeout_ms,

@@ -10,6 +10,8 @@
 #include "console/load/drivers/mysql/mysql_link.h"
 #include "console/load/drivers/sql_text.h"
 
+#include <jansson.h>
+
 /* As scan in source.h. Afterwards only closing the link is possible. */
 int mysql_scan(struct mysql_link *l, enum sql_dialect d, const struct data_table *t,
 	       int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e);

@@ -48,7 +48,8 @@ static void pg_source_close(struct source *s)
 	free(p);
 }
 
-static int pg_source_open(struct source **ret_source, const struct source_options *o, struct err *e)
+static int pg_source_open(struct source **ret_source, const struct connect_options *o,
+			  struct err *e)
 {
 	struct postgresql *p = calloc(1, sizeof *p);
 	int rc;
@@ -175,7 +176,7 @@ static int look(struct source *s, const struct data_table *t, struct source_foun
 static int create_database(struct postgresql *p, struct err *e)
 {
 	struct pg_link other;
-	struct source_options o = p->options;
+	struct connect_options o = p->options;
 	bool missing;
 
 	o.timeout_ms = POSTGRESQL_LONG_MS;

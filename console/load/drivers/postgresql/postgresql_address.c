@@ -133,7 +133,7 @@ static int check_options(struct pg_address *a, struct err *e)
 	return 0;
 }
 
-int pg_address_parse(struct pg_address *a, const struct source_options *o, struct err *e)
+int pg_address_parse(struct pg_address *a, const struct connect_options *o, struct err *e)
 {
 	int rc = libpq_load(e);
 

@@ -27,7 +27,7 @@ struct pg_address {
 /* Loads libpq. ERR_INVALID: the address is wrong. ERR_CONFIG: the environment would select another
  * server. After success, call pg_address_done. The options must outlive *a, which cannot be copied.
  */
-int pg_address_parse(struct pg_address *a, const struct source_options *o, struct err *e);
+int pg_address_parse(struct pg_address *a, const struct connect_options *o, struct err *e);
 void pg_address_done(struct pg_address *a);
 
 /* Sets `values` for connecting to this database, with all hosts. */

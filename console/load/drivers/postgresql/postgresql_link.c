@@ -329,7 +329,7 @@ static int try_connect(struct pg_link *l, struct pg_address *a, const char *data
 	return 0;
 }
 
-int pg_connect(struct pg_link *l, const struct source_options *o, const char *database,
+int pg_connect(struct pg_link *l, const struct connect_options *o, const char *database,
 	       bool *ret_missing, struct err *e)
 {
 	struct err failed = {0};

@@ -21,7 +21,7 @@ struct pg_link {
 /* Connects to `database`; NULL: to the one in the address, or "loadtest" if the address has none.
  * *ret_missing: the server is there, but not the database; then there is no connection. The session
  * uses UTC, ISO dates and UTF-8. ERR_INVALID: the address is wrong. */
-int pg_connect(struct pg_link *l, const struct source_options *o, const char *database,
+int pg_connect(struct pg_link *l, const struct connect_options *o, const char *database,
 	       bool *ret_missing, struct err *e);
 /* Never waits. */
 void pg_disconnect(struct pg_link *l);

@@ -17,7 +17,7 @@ struct prepared {
 struct postgresql {
 	struct source base;
 	struct pg_link link;
-	struct source_options options;
+	struct connect_options options;
 	bool missing;		  /* the database */
 	uint64_t failed_row;	  /* of the last batch, from 1; 0: not known */
 	struct buf text, scratch; /* of a row or a statement */
