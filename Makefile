@@ -282,8 +282,7 @@ $(B)/obj/console/control/ssh.o $(B)/simobj/console/control/ssh.o: $(wildcard con
 
 $(COMMON_LIB): $(call obj,$(COMMON_SRC))
 $(AGENT_LIB): $(call obj,$(AGENT_SRC))
-# A restore reads MySQL table definitions, so the console has the planner's two lowest layers too.
-$(CONSOLE_LIB): $(call obj,$(CONSOLE_SRC) $(wildcard agent/planner/schema/*.c agent/planner/parse/*.c))
+$(CONSOLE_LIB): $(call obj,$(CONSOLE_SRC))
 $(LIBS):
 	@mkdir -p $(@D)
 	@rm -f $@

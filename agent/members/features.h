@@ -65,7 +65,7 @@ enum feature {
 	FEATURE_SETTINGS,
 	/* Group 0 holds the target of a continuous backup, to which its leader ships. */
 	FEATURE_BACKUP,
-	/* MySQL tables have format 2 (agent/planner/schema/table.h), and the store has its
+	/* MySQL tables have format 2 (common/mysql/schema/table.h), and the store has its
 	   functions. */
 	FEATURE_MYSQL_FORMAT_2,
 	/* Leaders gather statistics by themselves, and all nodes load them without disturbing

@@ -1,10 +1,10 @@
 #include "agent/planner/error.h"
 
 #include "agent/planner/error_forms.h"
-#include "agent/planner/parse/parse.h"
-#include "agent/planner/schema/catalog_older.h"
 #include "common/mysql/marks.h"
 #include "common/mysql/number.h"
+#include "common/mysql/parse/parse.h"
+#include "common/mysql/schema/catalog_older.h"
 #include "common/mysql/text.h"
 #include "common/proto/legacy.h"
 #include "common/proto/user_shard.h"

@@ -12,7 +12,7 @@
 #define DROVER_AGENT_PLANNER_ERROR_H
 
 #include "agent/planner/plan.h"
-#include "agent/planner/schema/catalog.h"
+#include "common/mysql/schema/catalog.h"
 
 /* Gives *e its number, SQLSTATE and message. `d` has failed in `database`, whose catalog is `c`, or
  * NULL if it is not at hand. `compat`: mysql_compat is set. */

@@ -8,8 +8,8 @@
 #define DROVER_AGENT_PLANNER_PLAN_H
 
 #include "agent/planner/context/variables.h"
-#include "agent/planner/parse/lexeme.h"
-#include "agent/planner/parse/tree.h"
+#include "common/mysql/parse/lexeme.h"
+#include "common/mysql/parse/tree.h"
 #include "common/mysql/type.h"
 #include "common/proto/permission.h"
 #include "common/proto/sql.h"

@@ -24,7 +24,7 @@
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/finish.h"
 #include "agent/planner/maintain.h"
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/parse/parse.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"
 #include "agent/planner/query/queries.h"

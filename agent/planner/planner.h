@@ -1,4 +1,4 @@
-/* Plans MySQL's statements: parses them (agent/planner/parse), resolves names and types against the
+/* Plans MySQL's statements: parses them (common/mysql/parse), resolves names and types against the
  * tables' definitions (catalog.h), and writes SQLite's SQL.
  *
  * What it does not cover is taken as SQLite's own SQL, or drover's (plan.h).
@@ -11,7 +11,7 @@
 #include "agent/planner/context/locked_tables.h"
 #include "agent/planner/context/temporary_tables.h"
 #include "agent/planner/plan.h"
-#include "agent/planner/schema/catalog.h"
+#include "common/mysql/schema/catalog.h"
 
 struct plan_context {
 	const struct plan_session *session;

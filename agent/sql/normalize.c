@@ -1,6 +1,6 @@
 #include "agent/sql/normalize.h"
 
-#include "agent/planner/parse/lexer.h"
+#include "common/mysql/parse/lexer.h"
 #include "common/sql_token.h"
 
 #include <ctype.h>

@@ -19,7 +19,7 @@
 #define NORMALIZE_SQLITE (~0u) /* instead of MySQL's modes */
 
 /* Normalizes up to the first semicolon into NORMALIZE_BYTES_MAX bytes, without a NUL, and returns
- * the length. A longer result is truncated. `modes`: as in agent/planner/parse/parse.h. */
+ * the length. A longer result is truncated. `modes`: as in common/mysql/parse/parse.h. */
 size_t normalize(struct slice sql, unsigned modes, char *ret_text);
 
 #endif

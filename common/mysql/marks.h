@@ -31,10 +31,10 @@
 #define MARK_SHARES "/*LOCK IN SHARE MODE;*/"
 /* Ends the name of a trigger that enforces a table's rules, and uses only its own row. */
 #define MARK_RULE ".touch"
-/* Follows AS SELECT in a view that holds a routine (agent/planner/schema/definition.h). */
+/* Follows AS SELECT in a view that holds a routine (common/mysql/schema/definition.h). */
 #define MARK_ROUTINE "/*routine1*/"
 /* Directly follows MARK_ROUTINE, or the last note of a view or trigger. It has D or I for the SQL
- * SECURITY, further fields (agent/planner/schema/attributes.h), a colon and the definer. */
+ * SECURITY, further fields (common/mysql/schema/attributes.h), a colon and the definer. */
 #define MARK_ATTRIBUTES "/*my4 "
 /* The name of the view with the collation of a database's new tables. */
 #define CATALOG_DEFAULTS "drover database"

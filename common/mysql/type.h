@@ -1,6 +1,6 @@
 /* Types of columns and of expressions' values, as MySQL has them.
  *
- * How SQLite holds them in tables with a definition of ours (agent/planner/schema/table.h): whole
+ * How SQLite holds them in tables with a definition of ours (common/mysql/schema/table.h): whole
  * numbers, BIT and YEAR as integers, those from 2^63 on as eight bytes (number.h), DECIMAL as
  * integers and reals rounded to their scale, or as texts that sort (my_type_keyed), dates and times
  * as the text that MySQL shows, with as many digits of the second as the type has, ENUM and SET as

@@ -9,7 +9,7 @@
 #ifndef DROVER_CONSOLE_BACKUP_COPY_ROWS_RULES_H
 #define DROVER_CONSOLE_BACKUP_COPY_ROWS_RULES_H
 
-#include "agent/planner/schema/table.h"
+#include "common/mysql/schema/table.h"
 #include "console/backup/copy_rows.h"
 
 struct copy_rows_rules {

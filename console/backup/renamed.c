@@ -1,7 +1,7 @@
 #include "console/backup/renamed.h"
 
-#include "agent/planner/schema/definition.h"
-#include "agent/planner/schema/event.h"
+#include "common/mysql/schema/definition.h"
+#include "common/mysql/schema/event.h"
 #include "console/backup/db.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 #include "console/backup/restore_events.h"
 
-#include "agent/planner/schema/event.h"
 #include "common/json.h"
+#include "common/mysql/schema/event.h"
 #include "common/mysql/type.h"
 #include "console/backup/ask.h"
 #include "console/backup/db.h"

@@ -1,7 +1,7 @@
 #include "console/backup/retype.h"
 
-#include "agent/planner/schema/table.h"
 #include "common/mysql/number.h"
+#include "common/mysql/schema/table.h"
 #include "common/mysql/stored.h"
 #include "common/proto/sql.h"
 

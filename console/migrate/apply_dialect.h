@@ -6,7 +6,7 @@
 #ifndef DROVER_CONSOLE_MIGRATE_APPLY_DIALECT_H
 #define DROVER_CONSOLE_MIGRATE_APPLY_DIALECT_H
 
-#include "agent/planner/parse/tree.h"
+#include "common/mysql/parse/tree.h"
 #include "console/migrate/apply_rows.h"
 
 struct adapted_change {

@@ -1,9 +1,9 @@
 #include "console/migrate/compare_facts.h"
 
-#include "agent/planner/parse/lexer.h"
 #include "common/json.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/number.h"
+#include "common/mysql/parse/lexer.h"
 #include "common/utf8.h"
 #include "console/migrate/dictionary_text.h"
 

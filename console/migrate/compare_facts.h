@@ -9,7 +9,7 @@
 #ifndef DROVER_CONSOLE_MIGRATE_COMPARE_FACTS_H
 #define DROVER_CONSOLE_MIGRATE_COMPARE_FACTS_H
 
-#include "agent/planner/schema/table.h"
+#include "common/mysql/schema/table.h"
 #include "console/migrate/dictionary.h"
 
 #include <jansson.h>

@@ -2,8 +2,8 @@
  * doubt, a table is compared whole. */
 #include "console/migrate/compare_state.h"
 
-#include "agent/planner/parse/lexer.h"
 #include "common/array.h"
+#include "common/mysql/parse/lexer.h"
 #include "console/migrate/changes.h"
 #include "console/migrate/dictionary_text.h"
 

@@ -1,7 +1,7 @@
 #include "console/migrate/dictionary_text.h"
 
-#include "agent/planner/parse/lexer.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/parse/lexer.h"
 
 /* A trigger's body can end with a comment that reaches to the end of its line. */
 #define GUARD_BEGIN "IF " DICTIONARY_GUARD " IS NULL THEN "

@@ -2,7 +2,7 @@
 #ifndef DROVER_CONSOLE_MIGRATE_DICTIONARY_TEXT_H
 #define DROVER_CONSOLE_MIGRATE_DICTIONARY_TEXT_H
 
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/parse/parse.h"
 #include "console/migrate/dictionary.h"
 
 /* `sql_mode` may be NULL. */

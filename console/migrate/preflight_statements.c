@@ -3,7 +3,7 @@
  * some errors count as drover's verdict. */
 #include "console/migrate/preflight_state.h"
 
-#include "agent/planner/parse/lexer.h"
+#include "common/mysql/parse/lexer.h"
 
 #include <stdlib.h>
 

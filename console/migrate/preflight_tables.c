@@ -1,8 +1,8 @@
 /* Checks the source's databases and tables without creating them anywhere. */
 #include "console/migrate/preflight_state.h"
 
-#include "agent/planner/parse/lexer.h"
 #include "common/clock.h"
+#include "common/mysql/parse/lexer.h"
 #include "common/proto/user_shard.h"
 #include "console/migrate/relation.h"
 

@@ -1,7 +1,7 @@
 #include "console/migrate/rights.h"
 
-#include "agent/planner/parse/lexer.h"
 #include "common/json.h"
+#include "common/mysql/parse/lexer.h"
 
 #include <sqlite3.h>
 #include <strings.h>

@@ -1,7 +1,7 @@
 #include "console/undo/tables.h"
 
-#include "agent/planner/schema/table.h"
 #include "common/array.h"
+#include "common/mysql/schema/table.h"
 #include "common/sqlite/column.h"
 #include "console/backup/ask.h"
 

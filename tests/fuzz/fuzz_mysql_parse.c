@@ -1,5 +1,5 @@
 /* Any text as MySQL's SQL, in any sql_mode: it is parsed or refused. */
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/parse/parse.h"
 #include "tests/fuzz/target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -3,7 +3,7 @@
 #ifndef DROVER_TESTS_UNIT_MYSQL_TREE_H
 #define DROVER_TESTS_UNIT_MYSQL_TREE_H
 
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/parse/parse.h"
 
 /* Appends the tree as (kind word 'text' +flag children…); numbers, texts, names and operators are
  * shorter: (= t.a 1). */

@@ -8,8 +8,8 @@
  * and the KEY_BLOCK_SIZE of a key change no answer and are not kept; UUID and INET6 are texts;
  * where only MariaDB's storage refuses a key or a reference, it is taken. */
 #include "agent/planner/error_forms.h"
-#include "agent/planner/schema/table.h"
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/schema/table.h"
+#include "common/mysql/parse/parse.h"
 #include "common/prng.h"
 #include "tests/unit/seed.h"
 

@@ -1,6 +1,6 @@
 /* MySQL's types that two values have in common, and its collations by name. */
-#include "agent/planner/schema/table.h"
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/schema/table.h"
+#include "common/mysql/parse/parse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

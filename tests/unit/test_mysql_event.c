@@ -1,5 +1,5 @@
 /* The times at which events occur. */
-#include "agent/planner/schema/event.h"
+#include "common/mysql/schema/event.h"
 
 #include <setjmp.h>
 

@@ -1,6 +1,6 @@
 /* Values as MySQL's columns store them, and the SQL that changes of rows become. */
 #include "agent/planner/planner.h"
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/parse/parse.h"
 #include "common/mysql/stored.h"
 
 #include <setjmp.h>

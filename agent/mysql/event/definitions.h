@@ -6,8 +6,8 @@
 #ifndef DROVER_AGENT_MYSQL_EVENT_DEFINITIONS_H
 #define DROVER_AGENT_MYSQL_EVENT_DEFINITIONS_H
 
-#include "agent/planner/schema/event.h"
 #include "agent/request/base/service.h"
+#include "common/mysql/schema/event.h"
 
 struct defined_event {
 	char version[EVENT_VERSION_BYTES]; /* first, as the key for sorting */

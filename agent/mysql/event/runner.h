@@ -12,8 +12,8 @@
 #ifndef DROVER_AGENT_MYSQL_EVENT_RUNNER_H
 #define DROVER_AGENT_MYSQL_EVENT_RUNNER_H
 
-#include "agent/planner/schema/event.h"
 #include "agent/request/base/service.h"
+#include "common/mysql/schema/event.h"
 
 #define RUNNER_BEAT_MS 2000
 #define RUNNER_SILENT_MS 12000

@@ -1,6 +1,6 @@
 /* Starts MySQL's scheduled events when they are due.
  *
- * An event's definition is in its database (agent/planner/schema/event.h), and its state in group 0
+ * An event's definition is in its database (common/mysql/schema/event.h), and its state in group 0
  * (agent/request/admin/event_rows.h). The leader of group 0 compares the two, and hands what is due
  * to its runners (runner.h). It needs no MySQL listener.
  *

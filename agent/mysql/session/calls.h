@@ -14,7 +14,7 @@
 
 #include "agent/mysql/session/advisory.h"
 #include "agent/planner/context/session_call.h"
-#include "agent/planner/parse/tree.h"
+#include "common/mysql/parse/tree.h"
 #include "common/proto/value.h"
 
 /* The call that is being evaluated. */

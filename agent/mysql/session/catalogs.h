@@ -14,7 +14,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_CATALOGS_H
 #define DROVER_AGENT_MYSQL_SESSION_CATALOGS_H
 
-#include "agent/planner/schema/catalog.h"
+#include "common/mysql/schema/catalog.h"
 
 #define CATALOGS_MAX 64 /* the oldest is evicted first */
 

@@ -7,7 +7,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_FOREIGN_H
 #define DROVER_AGENT_MYSQL_SESSION_FOREIGN_H
 
-#include "agent/planner/schema/catalog.h"
+#include "common/mysql/schema/catalog.h"
 #include "agent/planner/error.h"
 
 /* `c`: the tables; NULL: they are not known now. */

@@ -3,9 +3,9 @@
 #include "agent/mysql/session/load_file.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
-#include "agent/planner/schema/type_read.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/number.h"
+#include "common/mysql/schema/type_read.h"
 #include "common/utf8.h"
 
 #include <inttypes.h>

@@ -13,7 +13,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_LOAD_H
 #define DROVER_AGENT_MYSQL_SESSION_LOAD_H
 
-#include "agent/planner/parse/tree.h"
+#include "common/mysql/parse/tree.h"
 
 struct load;
 struct mysql_session;

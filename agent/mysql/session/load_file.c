@@ -1,6 +1,6 @@
 #include "agent/mysql/session/load_file.h"
 
-#include "agent/planner/parse/lexer.h"
+#include "common/mysql/parse/lexer.h"
 
 #include <string.h>
 

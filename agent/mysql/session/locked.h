@@ -18,7 +18,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_LOCKED_H
 #define DROVER_AGENT_MYSQL_SESSION_LOCKED_H
 
-#include "agent/planner/parse/tree.h"
+#include "common/mysql/parse/tree.h"
 
 #define LOCKED_MAX 10000
 #define LOCKED_IN_TABLE_MAX 1000 /* a hidden table has at most 2000 columns */

@@ -5,7 +5,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_NAMED_H
 #define DROVER_AGENT_MYSQL_SESSION_NAMED_H
 
-#include "agent/planner/parse/tree.h"
+#include "common/mysql/parse/tree.h"
 #include "common/proto/sql.h"
 
 struct mysql_session;

@@ -12,8 +12,8 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_PERSIST_H
 #define DROVER_AGENT_MYSQL_SESSION_PERSIST_H
 
-#include "agent/planner/parse/tree.h"
 #include "common/err.h"
+#include "common/mysql/parse/tree.h"
 
 #include <jansson.h>
 

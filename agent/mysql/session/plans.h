@@ -10,7 +10,7 @@
 #define DROVER_AGENT_MYSQL_SESSION_PLANS_H
 
 #include "agent/planner/cache.h"
-#include "agent/planner/parse/lexeme.h"
+#include "common/mysql/parse/lexeme.h"
 
 struct mysql_session;
 

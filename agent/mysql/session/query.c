@@ -18,8 +18,8 @@
 #include "agent/mysql/session/time_limit.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/planner/error.h"
-#include "agent/planner/parse/parse.h"
 #include "common/clock.h"
+#include "common/mysql/parse/parse.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -27,7 +27,7 @@
 #define DROVER_AGENT_MYSQL_SESSION_READ_VIEWS_H
 
 #include "agent/mysql/session/written.h"
-#include "agent/planner/schema/catalog.h"
+#include "common/mysql/schema/catalog.h"
 
 #define READ_VIEWS_AT_START_MAX 16
 

@@ -3,8 +3,8 @@
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
-#include "agent/planner/schema/table.h"
 #include "agent/request/local_stream.h"
+#include "common/mysql/schema/table.h"
 
 #include <inttypes.h>
 

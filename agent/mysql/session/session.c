@@ -9,11 +9,11 @@
 #include "agent/mysql/session/processes.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction.h"
-#include "agent/planner/parse/lexer.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "agent/request/base/statement_stats.h"
 #include "agent/request/local_stream.h"
+#include "common/mysql/parse/lexer.h"
 
 #include <sodium.h>
 #include <stddef.h>

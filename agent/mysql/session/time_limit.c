@@ -2,9 +2,9 @@
 
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
-#include "agent/planner/parse/lexer.h"
 #include "common/clock.h"
 #include "common/mysql/number.h"
+#include "common/mysql/parse/lexer.h"
 
 #define TRANSIT_MS 1000 /* for a request to reach the leader */
 

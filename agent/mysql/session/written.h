@@ -10,7 +10,7 @@
 #define DROVER_AGENT_MYSQL_SESSION_WRITTEN_H
 
 #include "agent/planner/plan.h"
-#include "agent/planner/schema/catalog.h"
+#include "common/mysql/schema/catalog.h"
 
 /* Begins zeroed. */
 struct written {

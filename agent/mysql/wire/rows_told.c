@@ -1,7 +1,7 @@
 /* A result's columns as the planner told them, and as MariaDB 10.11 or MySQL 8.4 describes them. */
 #include "agent/mysql/wire/rows.h"
 #include "common/mysql/decimal.h"
-#include "agent/planner/schema/table.h"
+#include "common/mysql/schema/table.h"
 #include "common/mysql/number.h"
 
 #define NAME_BYTES_MAX 255 /* of a column; clients have room for no more */

@@ -1,7 +1,7 @@
 #include "agent/planner/context/sql_mode.h"
 
-#include "agent/planner/parse/parse.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/parse/parse.h"
 
 #include <string.h>
 

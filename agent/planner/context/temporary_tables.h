@@ -3,7 +3,7 @@
 #ifndef DROVER_AGENT_PLANNER_CONTEXT_TEMPORARY_TABLES_H
 #define DROVER_AGENT_PLANNER_CONTEXT_TEMPORARY_TABLES_H
 
-#include "agent/planner/schema/catalog.h"
+#include "common/mysql/schema/catalog.h"
 #include "common/mysql/temporary.h"
 
 /* The session's tables in one database. */

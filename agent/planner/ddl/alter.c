@@ -9,7 +9,7 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/query/spelling.h"
 #include "agent/planner/rules/rules.h"
-#include "agent/planner/schema/catalog_added.h"
+#include "common/mysql/schema/catalog_added.h"
 
 #include <string.h>
 

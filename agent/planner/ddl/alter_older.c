@@ -6,7 +6,7 @@
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/per_user.h"
-#include "agent/planner/schema/sqlite_text.h"
+#include "common/mysql/schema/sqlite_text.h"
 
 bool alter_adopts(const struct ast *x)
 {

@@ -2,8 +2,8 @@
 
 #include "agent/planner/ddl/restate.h"
 #include "agent/planner/expr/collate.h"
-#include "agent/planner/parse/lexer.h"
 #include "agent/planner/show/schema.h"
+#include "common/mysql/parse/lexer.h"
 
 #include <string.h>
 

@@ -4,8 +4,8 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/rules/rules.h"
-#include "agent/planner/schema/catalog_added.h"
 #include "common/mysql/number.h"
+#include "common/mysql/schema/catalog_added.h"
 #include "common/mysql/stored.h"
 
 #include <ctype.h>

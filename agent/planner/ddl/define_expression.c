@@ -2,9 +2,9 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/plain.h"
 #include "agent/planner/expr/resolve.h"
-#include "agent/planner/parse/parse.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/rules/rules.h"
+#include "common/mysql/parse/parse.h"
 #include "common/sql_token.h"
 
 #include <string.h>

@@ -2,11 +2,11 @@
 
 #include "agent/planner/ddl/definer.h"
 #include "agent/planner/expr/resolve.h"
-#include "agent/planner/parse/parse.h"
 #include "agent/planner/routine/code.h"
 #include "agent/planner/routine/results.h"
 #include "common/json.h"
 #include "common/mysql/number.h"
+#include "common/mysql/parse/parse.h"
 #include "common/utf8.h"
 
 #include <ctype.h>

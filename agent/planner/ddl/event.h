@@ -8,7 +8,7 @@
 #define DROVER_AGENT_PLANNER_DDL_EVENT_H
 
 #include "agent/planner/emit.h"
-#include "agent/planner/schema/event.h"
+#include "common/mysql/schema/event.h"
 
 #include <jansson.h>
 

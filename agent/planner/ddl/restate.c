@@ -3,8 +3,8 @@
 #include "agent/planner/ddl/definer.h"
 #include "agent/planner/ddl/event.h"
 #include "agent/planner/expr/clock.h"
-#include "agent/planner/parse/lexer.h"
 #include "agent/planner/show/show.h"
+#include "common/mysql/parse/lexer.h"
 #include "common/proto/origin.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 
 #include "agent/planner/ddl/definer.h"
 #include "agent/planner/ddl/trigger.h"
-#include "agent/planner/parse/lexer.h"
+#include "common/mysql/parse/lexer.h"
 #include "agent/planner/routine/code.h"
 #include "agent/planner/routine/called.h"
 

@@ -2,7 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/view_change.h"
-#include "agent/planner/parse/lexer.h"
+#include "common/mysql/parse/lexer.h"
 
 #include <string.h>
 

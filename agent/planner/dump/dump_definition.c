@@ -4,10 +4,10 @@
 #include "agent/planner/ddl/drop.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dump/dump_rows.h"
-#include "agent/planner/parse/lexer.h"
-#include "agent/planner/parse/parse.h"
-#include "agent/planner/schema/sqlite_text.h"
 #include "common/mysql/number.h"
+#include "common/mysql/parse/lexer.h"
+#include "common/mysql/parse/parse.h"
+#include "common/mysql/schema/sqlite_text.h"
 #include "common/sql_token.h"
 
 #include <inttypes.h>

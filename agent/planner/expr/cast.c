@@ -7,8 +7,8 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/times.h"
-#include "agent/planner/schema/type_read.h"
 #include "common/mysql/number.h"
+#include "common/mysql/schema/type_read.h"
 #include "common/mysql/stored.h"
 
 static uint32_t width(const struct ast *type, unsigned at, uint32_t otherwise)

@@ -1,5 +1,5 @@
 /* Lifts literals out of a statement: they become parameters, so that one plan, and one compiled
- * statement in SQLite, serves all statements of a shape (agent/planner/parse/shape.h).
+ * statement in SQLite, serves all statements of a shape (common/mysql/parse/shape.h).
  *
  * In MySQL a literal can decide a type, a scale, a warning or a column's name. So a plan records
  * for each literal what it has assumed, as a `struct lift`, and applies only to literals that
@@ -19,7 +19,7 @@
 #define DROVER_AGENT_PLANNER_EXPR_LIFT_H
 
 #include "agent/planner/expr/typed.h"
-#include "agent/planner/parse/shape.h"
+#include "common/mysql/parse/shape.h"
 
 enum lift_use {
 	LIFT_PINNED,

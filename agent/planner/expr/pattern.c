@@ -2,9 +2,9 @@
 
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
-#include "agent/planner/parse/parse.h"
 #include "agent/planner/query/range.h"
 #include "agent/planner/query/spelling.h"
+#include "common/mysql/parse/parse.h"
 
 #include <string.h>
 

@@ -19,7 +19,7 @@
 #include "agent/planner/query/select.h"
 #include "agent/planner/rules/hidden.h"
 #include "agent/planner/rules/program.h"
-#include "agent/planner/schema/type_read.h"
+#include "common/mysql/schema/type_read.h"
 
 #include <string.h>
 

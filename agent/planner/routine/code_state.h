@@ -6,7 +6,7 @@
 #define DROVER_AGENT_PLANNER_ROUTINE_CODE_STATE_H
 
 #include "agent/planner/routine/code.h"
-#include "agent/planner/schema/table.h"
+#include "common/mysql/schema/table.h"
 
 struct label {
 	struct slice name; /* .p NULL: none */

@@ -1,7 +1,7 @@
 #include "agent/planner/routine/frame.h"
 
-#include "agent/planner/parse/parse.h"
 #include "agent/planner/plan.h"
+#include "common/mysql/parse/parse.h"
 #include "common/mysql/stored.h"
 
 #include <stdio.h>

@@ -14,8 +14,8 @@
 
 #include "agent/planner/routine/code.h"
 #include "agent/planner/routine/results.h"
-#include "agent/planner/schema/definition.h"
 #include "common/mysql/decimal.h"
+#include "common/mysql/schema/definition.h"
 #include "common/proto/sql.h"
 
 #define FRAME_HANDLERS_MAX 16 /* that run at once, one inside of the other */

@@ -11,7 +11,7 @@
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
 #define DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
 
-#include "agent/planner/parse/tree.h"
+#include "common/mysql/parse/tree.h"
 #include "common/mysql/type.h"
 #include "common/proto/value.h"
 

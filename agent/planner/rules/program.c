@@ -12,8 +12,8 @@
 #include "agent/planner/query/queries.h"
 #include "agent/planner/routine/compile.h"
 #include "agent/planner/rules/cascade.h"
-#include "agent/planner/schema/type_read.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/schema/type_read.h"
 #include "common/mysql/session_notes.h"
 
 struct guard {

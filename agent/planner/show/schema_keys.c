@@ -1,7 +1,7 @@
 /* The rows about keys and constraints. */
 #include "agent/planner/show/schema.h"
 
-#include "agent/planner/schema/catalog_older.h"
+#include "common/mysql/schema/catalog_older.h"
 #include "common/sql_token.h"
 
 #include <stdio.h>

@@ -3,9 +3,9 @@
 #include "agent/planner/ddl/defaults.h"
 #include "agent/planner/error.h"
 #include "agent/planner/expr/call/call.h"
-#include "agent/planner/parse/parse.h"
 #include "agent/planner/temporary.h"
 #include "agent/planner/translate/rewrite.h"
+#include "common/mysql/parse/parse.h"
 
 #include <stdio.h>
 #include <stdlib.h>

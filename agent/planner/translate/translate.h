@@ -10,7 +10,7 @@
 #define DROVER_AGENT_PLANNER_TRANSLATE_TRANSLATE_H
 
 #include "agent/planner/plan.h"
-#include "agent/planner/parse/lexeme.h"
+#include "common/mysql/parse/lexeme.h"
 
 /* Copies the next statement and moves *l past it and its semicolon. Returns 1; 0: there is none;
  * ERR_UNSUPPORTED, ERR_INVALID (the text cannot be parsed), ERR_NOT_FOUND (a variable),

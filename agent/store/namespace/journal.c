@@ -1,8 +1,8 @@
 #include "agent/store/namespace/journal.h"
 
-#include "agent/planner/schema/catalog.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/mysql/schema/catalog.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

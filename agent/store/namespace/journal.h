@@ -1,5 +1,5 @@
 /* The recent schema changes of a store's namespaces, with which the MySQL server brings its
- * catalogs (agent/planner/schema/catalog.h) up to date without reading every table again.
+ * catalogs (common/mysql/schema/catalog.h) up to date without reading every table again.
  *
  * For each entry that changes definitions, the leader and the followers alike keep a record with
  * the catalog's rows of the tables that differ. They read these on the writer's connection, because

@@ -1,11 +1,11 @@
 #include "agent/store/schema/conform.h"
 
-#include "agent/planner/schema/table.h"
 #include "agent/store/schema/absent.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/mysql/marks.h"
 #include "common/mysql/number.h"
+#include "common/mysql/schema/table.h"
 #include "common/mysql/stored.h"
 
 #include <math.h>

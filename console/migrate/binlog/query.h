@@ -2,7 +2,7 @@
 #ifndef DROVER_CONSOLE_MIGRATE_BINLOG_QUERY_H
 #define DROVER_CONSOLE_MIGRATE_BINLOG_QUERY_H
 
-#include "agent/planner/parse/parse.h"
+#include "common/mysql/parse/parse.h"
 #include "console/migrate/binlog/event.h"
 
 /* Slices point into the event. */

@@ -1,7 +1,7 @@
 #include "console/migrate/binlog/rows.h"
 
-#include "agent/planner/parse/lexeme.h"
 #include "common/mysql/packet.h"
+#include "common/mysql/parse/lexeme.h"
 #include "common/utf8.h"
 #include "console/migrate/binlog/json.h"
 

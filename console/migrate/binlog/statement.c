@@ -1,9 +1,9 @@
 #include "console/migrate/binlog/statement.h"
 
-#include "agent/planner/parse/lexeme.h"
-#include "agent/planner/parse/lexer.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/packet.h"
+#include "common/mysql/parse/lexeme.h"
+#include "common/mysql/parse/lexer.h"
 
 #define NAME_SIZE (2 * REMOTE_NAME_SIZE)
 

@@ -5,8 +5,8 @@
  * (common/proto/origin.h). The groups take turns, one page at a time, and only that page is in
  * memory.
  */
-#include "agent/planner/parse/parse.h"
 #include "common/clock.h"
+#include "common/mysql/parse/parse.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
 #include "common/proto/origin.h"

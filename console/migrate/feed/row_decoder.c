@@ -1,8 +1,8 @@
 #include "console/migrate/feed/row_decoder.h"
 
-#include "agent/planner/parse/parse.h"
-#include "agent/planner/schema/table.h"
 #include "common/mysql/number.h"
+#include "common/mysql/parse/parse.h"
+#include "common/mysql/schema/table.h"
 #include "common/mysql/stored.h"
 
 #include <stdlib.h>

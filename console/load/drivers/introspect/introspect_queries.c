@@ -152,7 +152,7 @@ static const char pg_others[] =
 /* --- drover --- */
 
 /* A table that was defined in MySQL's dialect has that definition in a comment, with a line for
- * each column (agent/planner/schema/table.h). Its own indexes and triggers have a dot in their
+ * each column (common/mysql/schema/table.h). Its own indexes and triggers have a dot in their
  * names. */
 #define DROVER_USER_TABLES \
 	"sqlite_schema m JOIN pragma_table_list l ON l.name = m.name AND l.schema = 'main'" \

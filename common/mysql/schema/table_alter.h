@@ -1,0 +1,26 @@
+/* What ALTER TABLE does to keys, constraints and expressions. Private to table_alter*.c. */
+#ifndef DROVER_COMMON_MYSQL_SCHEMA_TABLE_ALTER_H
+#define DROVER_COMMON_MYSQL_SCHEMA_TABLE_ALTER_H
+
+#include "common/mysql/schema/draft.h"
+
+/* --- table_alter.c --- */
+bool alter_has(const struct draft *d, uint32_t column); /* it has not been dropped */
+
+/* --- table_alter_key.c --- */
+/* DROP of anything but a column, or DROP_INDEX. */
+void alter_drop(struct draft *d, const struct ast *drop);
+/* A KEY, FOREIGN or CHECK; `flags`: of the statement around it. */
+void alter_add_key(struct draft *d, const struct ast *x, unsigned flags);
+/* RENAME KEY, ALTER KEY, ALTER CHECK; and the old keys follow what became of their columns. */
+void alter_keys(struct draft *d, const struct ast *alter);
+/* Each foreign key still needs a key that begins with its columns. */
+void alter_check_foreigns(struct draft *d);
+
+/* --- table_alter_text.c --- */
+/* Reads the old table's expressions again: columns in them may have new names, or be gone. */
+void alter_read_again(struct draft *d);
+/* CONVERT TO CHARACTER SET */
+void alter_convert(struct draft *d, const struct ast *option);
+
+#endif
