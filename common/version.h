@@ -38,7 +38,7 @@
 #define VERSION_RECORDING 1
 /* Histories of operations that are checked (console/history/). */
 #define VERSION_HISTORY 1
-/* The repository of a continuous backup (agent/repository/repository.h). */
+/* The repository of a continuous backup (agent/backup/repository/repository.h). */
 #define VERSION_REPOSITORY 1
 /* The sessions that a proxy passes to its successor (console/proxy/transfer.h). */
 #define VERSION_TRANSFER 1

@@ -1,5 +1,5 @@
 /* Continuous backup: the cluster ships base copies, its log and file contents to a repository
- * (agent/repository/repository.h).
+ * (agent/backup/repository/repository.h).
  *
  * The target is a row of group 0, and the leader of group 0 runs the shipper (shipper.h). Every
  * other member asks it for its progress once a second, reports that as its own status, and keeps

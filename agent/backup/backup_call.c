@@ -1,8 +1,8 @@
 /* RPC_BACKUP. */
 #include "agent/backup/backup_state.h"
 
-#include "agent/objects/s3_url.h"
-#include "agent/repository/stored_state.h"
+#include "agent/backup/objects/s3_url.h"
+#include "agent/backup/repository/stored_state.h"
 #include "agent/request/base/events.h"
 #include "common/clock.h"
 #include "common/file.h"

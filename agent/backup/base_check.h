@@ -12,7 +12,7 @@
 #define DROVER_AGENT_BACKUP_BASE_CHECK_H
 
 #include "agent/backup/groups.h"
-#include "agent/repository/inventory.h"
+#include "agent/backup/repository/inventory.h"
 
 struct base_check {
 	struct service *service;

@@ -1,6 +1,6 @@
 #include "agent/backup/base_copy.h"
 
-#include "agent/repository/stored_base.h"
+#include "agent/backup/repository/stored_base.h"
 #include "agent/store/namespace/namespace.h"
 #include "common/clock.h"
 #include "common/latch.h"

@@ -1,7 +1,7 @@
 #include "agent/backup/chunk_upload.h"
 
-#include "agent/repository/parallel.h"
-#include "agent/repository/stored_chunks.h"
+#include "agent/backup/repository/parallel.h"
+#include "agent/backup/repository/stored_chunks.h"
 #include "common/clock.h"
 #include "common/log.h"
 

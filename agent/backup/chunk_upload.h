@@ -9,9 +9,9 @@
 #define DROVER_AGENT_BACKUP_CHUNK_UPLOAD_H
 
 #include "agent/backup/groups.h"
-#include "agent/repository/chunk_scan.h"
-#include "agent/repository/name_set.h"
-#include "agent/repository/prune.h"
+#include "agent/backup/repository/chunk_scan.h"
+#include "agent/backup/repository/name_set.h"
+#include "agent/backup/repository/prune.h"
 
 struct chunk_upload {
 	struct service *service;

@@ -11,7 +11,7 @@
 #ifndef DROVER_AGENT_BACKUP_LOG_UPLOAD_H
 #define DROVER_AGENT_BACKUP_LOG_UPLOAD_H
 
-#include "agent/repository/stored_log.h"
+#include "agent/backup/repository/stored_log.h"
 
 #include <pthread.h>
 

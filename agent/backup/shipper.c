@@ -1,7 +1,7 @@
 #include "agent/backup/shipper_state.h"
 
+#include "agent/backup/repository/stored_base.h"
 #include "agent/members/identity.h"
-#include "agent/repository/stored_base.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread.h"

@@ -8,7 +8,8 @@
  *   3. stores the inventory, which makes the first time restorable.
  *
  * The groups are confirmed one after another, so the first indexes may have a write without an
- * earlier one in another group. The second indexes have all those (agent/repository/extract.h).
+ * earlier one in another group. The second indexes have all those
+ * (agent/backup/repository/extract.h).
  *
  * If only the time has changed, step 3 merely checks that the stored inventory is still there. The
  * lag then counts from this round, while the restorable time stays. It is stored all the same every
@@ -28,7 +29,7 @@
 
 #include "agent/backup/groups.h"
 #include "agent/backup/report.h"
-#include "agent/repository/repository.h"
+#include "agent/backup/repository/repository.h"
 
 /* What a node's successive shippers share with the rest of the backup. */
 struct shipping {

@@ -3,9 +3,9 @@
 #define DROVER_AGENT_BACKUP_SHIPPER_STATE_H
 
 #include "agent/backup/base_copy.h"
+#include "agent/backup/repository/stored_state.h"
 #include "agent/backup/shipper.h"
 #include "agent/backup/verifier.h"
-#include "agent/repository/stored_state.h"
 
 /* The base copy or pruning that runs beside the rounds. */
 struct shipper_task {

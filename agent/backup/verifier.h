@@ -1,6 +1,6 @@
 /* Runs `drover backup verify --latest` on a node, in a child process (`droverd replay`), so that
  * neither damaged data nor a lack of memory can crash the agent. The child has low priority, ends
- * with the agent, and records its outcome in the repository (agent/repository/offline.h).
+ * with the agent, and records its outcome in the repository (agent/backup/repository/offline.h).
  *
  * Threads: verifier_run on one of its own, whose priority it lowers.
  */

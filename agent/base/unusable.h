@@ -1,5 +1,5 @@
 /* Gives up a node's data as a whole, for damage that cannot be repaired in place. The node then
- * restarts, moves its data to the quarantine, and fetches it again (agent/data_repair.h).
+ * restarts, moves its data to the quarantine, and fetches it again (agent/startup/data_repair.h).
  *
  * There are three ways to report such damage, each with an error that has REASON_DAMAGED:
  *

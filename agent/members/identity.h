@@ -9,8 +9,8 @@
  *
  *   1. at the start, by the labels on this node's disk (identity_files.h);
  *   2. by the other members: a node that a majority of the voters contradicts does not start
- *      (agent/other_nodes.h), or ends (node/checkup.h). This catches a node whose labels came along
- *      with its data;
+ *      (agent/startup/other_nodes.h), or ends (node/checkup.h). This catches a node whose labels
+ * came along with its data;
  *   3. on links: peers (announcement.h) and replicas (stream/wire.h) of an unrelated
  *      incarnation are refused, so no entries or snapshots pass between them.
  *

@@ -8,7 +8,7 @@
  *   EXECUTE  SQL
  *   APPLY    byte string: a label for messages; a BATCH (record.h)
  *   QUERY    one SQL statement
- *   BACKUP   a request on a repository (agent/repository/offline.h); its ROW is JSON
+ *   BACKUP   a request on a repository (agent/backup/repository/offline.h); its ROW is JSON
  *   ROW      the values of the first row of a QUERY (value.h); empty if there is none
  *   FAILED   svarint ERR_*; byte string: the label, if an APPLY failed; the message
  *

@@ -22,8 +22,8 @@
 	}
 
 struct access {
-	json_t *target; /* as in agent/repository/repository.h; the caller frees it, also after a
-			   failure */
+	json_t *target; /* as in agent/backup/repository/repository.h; the caller frees it, also
+			   after a failure */
 	char key_path[PATH_MAX];
 	bool key_is_new;
 };

@@ -68,7 +68,7 @@ static int pass_on(struct span *s, const struct log_entry *entry, struct err *e)
 	return s->take(s->ctx, entry, e);
 }
 
-/* The file's format is in agent/repository/log_export.h. */
+/* The file's format is in agent/backup/repository/log_export.h. */
 static int read_saved(struct full_log *l, const char *path, struct span *s, struct err *e)
 {
 	struct log_entry entry = {.index = l->saved_first, .kind = LOG_ENTRY_DATA};

@@ -7,8 +7,8 @@
 
 #include "console/cli/command.h"
 
-/* Returns the target (agent/repository/repository.h) with its secrets; from agents of 0.3.0, only
- * its "url". `patient`: waits some seconds for a leader. ERR_REFUSED: no backup is enabled. */
+/* Returns the target (agent/backup/repository/repository.h) with its secrets; from agents of 0.3.0,
+ * only its "url". `patient`: waits some seconds for a leader. ERR_REFUSED: no backup is enabled. */
 int own_repository_target(struct cli *cli, bool patient, json_t **ret_target, struct err *e);
 /* Waits until the repository covers a time; 0: the present. ERR_TIMEOUT: shipping fails, or takes
  * more than five minutes. */

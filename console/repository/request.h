@@ -1,4 +1,4 @@
-/* Has a local droverd read a backup repository (agent/repository/offline.h).
+/* Has a local droverd read a backup repository (agent/backup/repository/offline.h).
  *
  * Threads: one.
  */

@@ -1,4 +1,4 @@
-/* Drives agent/objects for objects.t and objects_s3.t.
+/* Drives agent/backup/objects for objects.t and objects_s3.t.
  *
  *   objects_client URL put|create NAME TEXT | get|has|delete NAME | list|purge PREFIX
  *   objects_client URL model SEED STEPS    random operations, compared with a model
@@ -8,7 +8,7 @@
  * An error is printed as "CODE: text". Besides AWS's credentials, the environment may have CA_PEM,
  * CREATE, and SKEW_S, which shifts the clock. SIGTERM sets the store's `stop`.
  */
-#include "agent/objects/objects.h"
+#include "agent/backup/objects/objects.h"
 #include "common/clock.h"
 #include "common/prng.h"
 

@@ -1,7 +1,7 @@
 /* Any bytes as a backup repository's inventory, as an S3 URL and as an S3 server's response. */
-#include "agent/objects/s3_url.h"
-#include "agent/objects/s3_xml.h"
-#include "agent/repository/inventory.h"
+#include "agent/backup/objects/s3_url.h"
+#include "agent/backup/objects/s3_xml.h"
+#include "agent/backup/repository/inventory.h"
 #include "tests/fuzz/target.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* What a SQLite file is made of and in which order; changes applied to a copy of a backup; a
  * fetched file made a plain one. */
-#include "agent/replay.h"
+#include "agent/startup/replay.h"
 #include "console/backup/content.h"
 #include "console/backup/finish.h"
 #include "console/backup/layout.h"

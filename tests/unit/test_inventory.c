@@ -1,5 +1,5 @@
 /* A repository's inventory, against a model that knows for every tick whether it is restorable. */
-#include "agent/repository/inventory.h"
+#include "agent/backup/repository/inventory.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

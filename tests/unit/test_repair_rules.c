@@ -1,5 +1,5 @@
 /* When a node may give up its data. */
-#include "agent/repair_rules.h"
+#include "agent/startup/repair_rules.h"
 
 #include "agent/base/conditions.h"
 

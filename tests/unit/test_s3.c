@@ -1,8 +1,8 @@
 /* S3's URLs, signatures, XML and lifecycle rules. Nothing here sends a request. */
-#include "agent/objects/s3_lifecycle.h"
-#include "agent/objects/s3_sign.h"
-#include "agent/objects/s3_url.h"
-#include "agent/objects/s3_xml.h"
+#include "agent/backup/objects/s3_lifecycle.h"
+#include "agent/backup/objects/s3_sign.h"
+#include "agent/backup/objects/s3_url.h"
+#include "agent/backup/objects/s3_xml.h"
 
 #include <setjmp.h>
 #include <stdio.h>
