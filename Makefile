@@ -110,10 +110,10 @@ LDLIBS_MOUNT = $(shell $(PKG_CONFIG) --libs fuse3 2>/dev/null)
 LDLIBS_TEST := $(shell $(PKG_CONFIG) --libs $(PKGS_TEST) 2>/dev/null)
 
 # All sources below a top-level directory go into its library; a program is its main.c and the libraries.
-below = $(wildcard $(1)/$(2) $(1)/*/$(2) $(1)/*/*/$(2) $(1)/*/*/*/$(2))
+below = $(wildcard $(addsuffix /$(2),$(1) $(1)/* $(1)/*/* $(1)/*/*/* $(1)/*/*/*/*))
 COMMON_SRC := $(call below,common,*.c)
 AGENT_SRC := $(filter-out agent/main.c,$(call below,agent,*.c))
-MOUNT_SRC := $(wildcard console/mount/*.c)
+MOUNT_SRC := $(wildcard console/fs/mount/*.c)
 CONSOLE_SRC := $(filter-out console/main.c $(MOUNT_SRC),$(call below,console,*.c))
 UNIT_SRC := $(wildcard tests/unit/test_*.c)
 TESTLIB_SRC := $(filter-out $(UNIT_SRC) tests/unit/alloc_failure.c,$(wildcard tests/unit/*.c))
@@ -272,13 +272,13 @@ $(call obj,$(UNIT_SRC)): private OPT += -O0 -U_FORTIFY_SOURCE -Wno-format-trunca
 $(B)/obj/tests/unit/test_client_abi.o: private ALL_CFLAGS += -isystem /usr/include/mariadb
 
 # They hold the text of other files.
-$(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/control/boot.sh
-$(B)/obj/console/kubernetes/make_kubernetes.o $(B)/simobj/console/kubernetes/make_kubernetes.o: console/kubernetes/kubernetes.yaml
-$(B)/obj/console/commands/load_preview.o $(B)/simobj/console/commands/load_preview.o: ini/load/shop.yaml
-$(B)/obj/console/doctor/facts.o: console/doctor/host.sh
-$(B)/obj/console/regain/review.o: console/regain/ssh_keys.sh
-$(B)/obj/console/proxy/install/site_ssh.o: console/control/proxy.sh console/control/drover-proxy@.service
-$(B)/obj/console/control/ssh.o $(B)/simobj/console/control/ssh.o: $(wildcard console/control/*.sh)
+$(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/cluster/control/boot.sh
+$(B)/obj/console/cluster/make_kubernetes.o $(B)/simobj/console/cluster/make_kubernetes.o: console/cluster/kubernetes.yaml
+$(B)/obj/console/testing/load/commands/load_preview.o $(B)/simobj/console/testing/load/commands/load_preview.o: ini/load/shop.yaml
+$(B)/obj/console/admin/doctor/facts.o: console/admin/doctor/host.sh
+$(B)/obj/console/admin/regain/review.o: console/admin/regain/ssh_keys.sh
+$(B)/obj/console/proxy/install/site_ssh.o: console/cluster/control/proxy.sh console/cluster/control/drover-proxy@.service
+$(B)/obj/console/cluster/control/ssh.o $(B)/simobj/console/cluster/control/ssh.o: $(wildcard console/cluster/control/*.sh)
 
 $(COMMON_LIB): $(call obj,$(COMMON_SRC))
 $(AGENT_LIB): $(call obj,$(AGENT_SRC))
@@ -358,7 +358,7 @@ $(B)/simobj/%.o: %.c $(B)/flags | $(B)/libraries
 	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_MARKS -MMD -MP -c -o $@ $<
 
 SIM_LIB := $(B)/libsim.a
-LIB_SRC := $(COMMON_SRC) $(AGENT_SRC) $(filter console/history/%,$(CONSOLE_SRC))
+LIB_SRC := $(COMMON_SRC) $(AGENT_SRC) $(filter console/testing/history/%,$(CONSOLE_SRC))
 MARKED_SRC := $(shell grep -lw MARK $(LIB_SRC))
 $(SIM_LIB): $(patsubst %.c,$(B)/simobj/%.o,$(MARKED_SRC)) $(call obj,$(filter-out $(MARKED_SRC),$(LIB_SRC)))
 	@rm -f $@
@@ -535,7 +535,7 @@ bench: deps
 	@B=$(B) scripts/bench $(BENCH)
 
 ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)
-SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh console/*/*.sh \
+SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh $(call below,console,*.sh) \
 	tests/e2e/applications/* tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/fuzz/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.

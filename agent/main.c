@@ -212,7 +212,7 @@ static int check(const char *path, struct agent_conf *conf)
 	}
 	printf("%s is valid: node %u (%s) of cluster %s\n", path, conf->id, conf->name,
 	       conf->cluster_id);
-	/* console/control/agent.sh reads this line. */
+	/* console/cluster/control/agent.sh reads this line. */
 	printf("data directory: %s\n", conf->data);
 	if (conf->mysql_socket[0])
 		printf("MySQL socket: %s\n", conf->mysql_socket);

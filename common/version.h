@@ -34,9 +34,9 @@
 #define VERSION_MANIFEST 1
 /* The file `members` beside agent.ini (agent/members/member_list.h). */
 #define VERSION_MEMBERS 1
-/* What the console records of a cluster (console/model/recording.h). */
+/* What the console records of a cluster (console/watch/model/recording.h). */
 #define VERSION_RECORDING 1
-/* Histories of operations that are checked (console/history/). */
+/* Histories of operations that are checked (console/testing/history/). */
 #define VERSION_HISTORY 1
 /* The repository of a continuous backup (agent/backup/repository/repository.h). */
 #define VERSION_REPOSITORY 1

@@ -1,4 +1,4 @@
-/* A batch of `drover undo`, as the console (console/undo/undo.h) sends it to the leader
+/* A batch of `drover undo`, as the console (console/data/undo/undo.h) sends it to the leader
  * (agent/store/undo/undo_batch.h).
  *
  * It is the first step of a transaction, with the single statement UNDO_STATEMENT. The parameters

@@ -11,7 +11,7 @@ int cli_init(struct cli *cli, struct err *e);
 /* Loads the file of -c or DROVER_CONFIG, or else cluster.ini from this directory or the nearest
  * parent directory that has one, into cli->conf. */
 int cli_load(struct cli *cli, struct err *e);
-/* Beside cluster.ini while a new cluster is only partly restored (console/rebuild/rebuild.h).
+/* Beside cluster.ini while a new cluster is only partly restored (console/data/rebuild/rebuild.h).
  * cli_load warns about it. */
 #define CLI_RESTORE_FILE "restore-unfinished"
 /* Frees everything that cli_load and cli_connect made. */

@@ -71,7 +71,7 @@ struct command {
 };
 
 /* All commands; ends with NULL. Each command file defines one `const struct command`. This table
- * and the next are filled in commands/commands.c, because they refer to code above this room. */
+ * and the next are filled in console/commands.c, because they refer to code in higher layers. */
 extern const struct command *const commands[];
 /* Functions that are called from here, but need code for the whole cluster. */
 extern const struct cli_ports {

@@ -1,6 +1,6 @@
 #include "console/cluster/abandoned_nodes.h"
 
-#include "console/control/control.h"
+#include "console/cluster/control/control.h"
 
 #include <stdio.h>
 #include <stdlib.h>

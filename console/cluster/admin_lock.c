@@ -1,9 +1,9 @@
 #include "console/cluster/admin_lock.h"
 
 #include "common/clock.h"
-#include "console/control/control.h"
-#include "console/control/quote.h"
-#include "console/control/ssh.h"
+#include "console/cluster/control/control.h"
+#include "console/cluster/control/quote.h"
+#include "console/cluster/control/ssh.h"
 #include "console/cli/cli.h"
 
 #include <errno.h>

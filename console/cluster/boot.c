@@ -1,13 +1,13 @@
 #include "console/cluster/boot.h"
 
 #include "common/buf.h"
-#include "console/control/quote.h"
-#include "console/control/ssh.h"
+#include "console/cluster/control/quote.h"
+#include "console/cluster/control/ssh.h"
 
 #include <string.h>
 
 SSH_SCRIPT(unit_text, "scripts/droverd@.service");
-SSH_SCRIPT(boot_script, "console/control/boot.sh");
+SSH_SCRIPT(boot_script, "console/cluster/control/boot.sh");
 
 #define SCRIPT_BYTES_MAX 65536
 #define AGENT "kind=droverd prepare="

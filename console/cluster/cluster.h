@@ -5,8 +5,8 @@
 #define DROVER_CONSOLE_CLUSTER_CLUSTER_H
 
 #include "console/cli/command.h"
+#include "console/cluster/control/control.h"
 #include "console/cluster/node_status.h"
-#include "console/control/control.h"
 
 /* Resolves ids, names, leader, followers, minority, random and all to a set without duplicates.
  * Roles are those in group 1; the cluster is asked for them if needed. */

@@ -2,10 +2,10 @@
 
 #include "common/config/ini_edit.h"
 #include "common/container_address.h"
+#include "console/cluster/control/container.h"
+#include "console/cluster/control/container_network.h"
+#include "console/cluster/control/engine.h"
 #include "console/cluster/make_cluster.h"
-#include "console/control/container.h"
-#include "console/control/container_network.h"
-#include "console/control/engine.h"
 
 #include <jansson.h>
 #include <stdlib.h>

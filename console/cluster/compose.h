@@ -1,4 +1,5 @@
-/* compose.yaml, which describes a cluster's containers (console/control/container.h) for Compose.
+/* compose.yaml, which describes a cluster's containers (console/cluster/control/container.h) for
+ * Compose.
  *
  * People may edit it. So later changes touch only the lines that they are about.
  */

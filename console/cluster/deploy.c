@@ -3,10 +3,10 @@
 #include "common/buf.h"
 #include "console/cluster/far_certificates.h"
 #include "common/config/ini_edit.h"
-#include "console/control/quote.h"
-#include "console/control/preflight.h"
-#include "console/control/ssh.h"
-#include "console/control/local.h"
+#include "console/cluster/control/quote.h"
+#include "console/cluster/control/preflight.h"
+#include "console/cluster/control/ssh.h"
+#include "console/cluster/control/local.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@
 #include "common/clock.h"
 #include "console/cluster/make_node.h"
 #include "console/cluster/members.h"
-#include "console/control/ssh.h"
+#include "console/cluster/control/ssh.h"
 
 #include <errno.h>
 #include <sodium.h>

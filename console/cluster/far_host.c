@@ -2,9 +2,9 @@
 
 #include "common/buf.h"
 #include "console/cluster/boot.h"
-#include "console/control/quote.h"
-#include "console/control/ssh.h"
-#include "console/control/ssh_host.h"
+#include "console/cluster/control/quote.h"
+#include "console/cluster/control/ssh.h"
+#include "console/cluster/control/ssh_host.h"
 
 #include <signal.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 #include "console/cluster/far_keys.h"
 
 #include "common/tls/cert_renewal.h"
+#include "console/cluster/control/ssh.h"
 #include "console/cluster/far_certificates.h"
-#include "console/control/ssh.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,11 +2,11 @@
 
 #include "common/durable.h"
 #include "common/node_dir.h"
-#include "console/control/cleanup.h"
+#include "console/cluster/control/cleanup.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/far_host.h"
 #include "console/cluster/members.h"
-#include "console/control/container.h"
+#include "console/cluster/control/container.h"
 #include "console/cli/cli.h"
 
 #include <dirent.h>

@@ -5,9 +5,9 @@
 #include "common/durable.h"
 #include "console/cluster/compose.h"
 #include "console/cluster/make_containers.h"
-#include "console/control/ports.h"
-#include "console/control/container.h"
-#include "console/control/container_run.h"
+#include "console/cluster/control/ports.h"
+#include "console/cluster/control/container.h"
+#include "console/cluster/control/container_run.h"
 #include "console/cluster/make_node.h"
 
 #include <ctype.h>

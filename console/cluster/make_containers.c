@@ -1,7 +1,7 @@
 #include "console/cluster/make_containers.h"
 
 #include "common/crc32c.h"
-#include "console/control/container_network.h"
+#include "console/cluster/control/container_network.h"
 
 #include <arpa/inet.h>
 #include <string.h>

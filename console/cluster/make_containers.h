@@ -1,8 +1,8 @@
 /* What differs in the files of a cluster whose nodes are containers, and its Compose file.
  *
- * Inside their network (console/control/container.h) node N has the address PREFIX.10+N, where the
- * other nodes reach it. On this machine its ports for clients are published on loopback. So
- * cluster.ini and agent.ini name different addresses for `rpc`.
+ * Inside their network (console/cluster/control/container.h) node N has the address PREFIX.10+N,
+ * where the other nodes reach it. On this machine its ports for clients are published on loopback.
+ * So cluster.ini and agent.ini name different addresses for `rpc`.
  */
 #ifndef DROVER_CONSOLE_CLUSTER_MAKE_CONTAINERS_H
 #define DROVER_CONSOLE_CLUSTER_MAKE_CONTAINERS_H
@@ -28,7 +28,7 @@ void containers_listen(struct agent_conf *a, bool tls);
 void containers_inner_rpc(const struct conf_node *node, char ret_rpc[CONF_ADDRESS_MAX]);
 
 /* Makes a new node of a cluster of containers one, like the first. If PREFIX.10+N is beyond
- * the addresses for nodes (console/control/container_network.h), it gets a free one. */
+ * the addresses for nodes (console/cluster/control/container_network.h), it gets a free one. */
 void containers_join(const struct cluster_conf *c, struct conf_node *node);
 /* Gives a new proxy the nodes' image and the highest free address of their network. ERR_INVALID:
  * the nodes are not containers. */

@@ -5,7 +5,7 @@
 #include "common/node_dir.h"
 #include "console/cluster/far_host.h"
 #include "console/cluster/make_containers.h"
-#include "console/control/ssh_settings.h"
+#include "console/cluster/control/ssh_settings.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,8 +4,8 @@
 #include "common/durable.h"
 #include "common/version.h"
 #include "console/cli/cli.h"
-#include "console/control/quote.h"
-#include "console/control/ssh.h"
+#include "console/cluster/control/quote.h"
+#include "console/cluster/control/ssh.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/log_error_line.h"
 #include "console/cluster/standing.h"
-#include "console/control/engine.h"
+#include "console/cluster/control/engine.h"
 #include "console/cli/cli.h"
 #include "console/text/text.h"
 

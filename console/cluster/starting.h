@@ -4,8 +4,8 @@
 #ifndef DROVER_CONSOLE_CLUSTER_STARTING_H
 #define DROVER_CONSOLE_CLUSTER_STARTING_H
 
+#include "console/cluster/control/control.h"
 #include "console/cluster/outcomes.h"
-#include "console/control/control.h"
 
 /* Checks every agent.ini first; if one is invalid, nothing is started and e says which. Then starts
  * the nodes that do not run, and waits until each answers over RPC. If a process ends at once, its

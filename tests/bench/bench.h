@@ -4,11 +4,11 @@
 #define DROVER_TESTS_BENCH_BENCH_H
 
 #include "common/clock.h"
-#include "console/control/cleanup.h"
-#include "console/check/testbed.h"
-#include "console/control/control.h"
+#include "console/cluster/control/cleanup.h"
+#include "console/cluster/testbed.h"
+#include "console/cluster/control/control.h"
 #include "tests/unit/figure.h"
-#include "console/stress/load.h"
+#include "console/testing/stress/load.h"
 #include "console/cli/cli.h"
 
 #include <errno.h>

@@ -6,7 +6,7 @@
  *   BENCH_MEMORY_MIB       a list of sizes for backup_memory ("1024 10240")
  *   BENCH_KEYS             rows for backup_writes (1000000)
  */
-#include "console/control/engine.h"
+#include "console/cluster/control/engine.h"
 #include "tests/bench/agents.h"
 
 #include <sys/mman.h>

@@ -2,7 +2,7 @@
  * slows down the agents. It runs in a pseudo-terminal, whose output is read as a terminal would. */
 #include "tests/bench/bench.h"
 
-#include "console/model/recording.h"
+#include "console/watch/model/recording.h"
 #include "tests/unit/model_kit.h"
 #include "console/cli/cli.h"
 

@@ -1,7 +1,7 @@
 /* Measures the time from kill -9 of the leader to the next acknowledged write. */
 #include "tests/bench/bench.h"
 #include "common/clock.h"
-#include "console/check/feeder.h"
+#include "console/testing/check/feeder.h"
 #include "console/cli/cli.h"
 
 #define CLIENTS 4

@@ -3,8 +3,8 @@
  * network, or their own connection. Afterwards the reported outcomes are compared with the data. */
 #include "tests/bench/bench.h"
 
-#include "console/check/protocol_client.h"
 #include "console/cli/cli.h"
+#include "console/testing/check/protocol_client.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

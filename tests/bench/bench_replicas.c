@@ -1,7 +1,7 @@
 /* Read replicas: their lag, how fast they catch up, the cost of ten of them, and the bytes per row
  * on the wire. */
 #include "tests/bench/bench.h"
-#include "console/check/feeder.h"
+#include "console/testing/check/feeder.h"
 #include "console/cli/cli.h"
 
 #define CALLERS 256

@@ -1,7 +1,7 @@
 /* How many made-up rows one core makes, alone and as text. Takes no cluster. */
 #include "tests/bench/bench.h"
 
-#include "console/load/datagen/rows.h"
+#include "console/testing/load/datagen/rows.h"
 
 #include <time.h>
 

@@ -2,7 +2,7 @@
  * client. */
 #include "tests/bench/bench.h"
 #include "common/clock.h"
-#include "console/check/feeder.h"
+#include "console/testing/check/feeder.h"
 #include "console/cli/cli.h"
 
 #define BATCH_ROWS 8000

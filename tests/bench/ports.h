@@ -4,7 +4,7 @@
 
 #include "common/clock.h"
 #include "common/err.h"
-#include "console/control/ports.h"
+#include "console/cluster/control/ports.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
  * ADDRESS FINGERPRINT    connects only to a server with that certificate
  */
 #include "common/client_json.h"
-#include "console/migrate/remote.h"
+#include "console/data/migrate/remote.h"
 
 #define TIMEOUT_MS 60000
 

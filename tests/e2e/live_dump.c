@@ -6,7 +6,7 @@
  * At SIGTERM it says on stderr how long its longest call took and how long it took to end, in ms.
  */
 #include "common/clock.h"
-#include "console/model/live.h"
+#include "console/watch/model/live.h"
 #include "console/cli/cli.h"
 
 #include <poll.h>

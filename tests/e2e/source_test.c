@@ -9,7 +9,7 @@
  * or be there twice. Prints one line per table, or what is wrong; then its exit code is 1. */
 #include "common/clock.h"
 #include "common/link.h"
-#include "console/load/drivers/source.h"
+#include "console/testing/load/drivers/source.h"
 
 #include <fcntl.h>
 #include <stdarg.h>

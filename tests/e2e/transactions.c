@@ -3,8 +3,8 @@
  * TAP; tests/e2e/transactions.t runs it. transactions SECONDS. */
 #include "common/clock.h"
 #include "common/link.h"
-#include "console/control/cleanup.h"
-#include "console/check/testbed.h"
+#include "console/cluster/control/cleanup.h"
+#include "console/cluster/testbed.h"
 #include "console/cli/cli.h"
 
 #include <inttypes.h>

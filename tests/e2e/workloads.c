@@ -3,9 +3,9 @@
  * many requests were ok, failed and unknown; 0 if all hold. tests/e2e/history.t runs it. */
 #include "common/clock.h"
 #include "common/link.h"
-#include "console/control/cleanup.h"
-#include "console/check/testbed.h"
-#include "console/check/workload.h"
+#include "console/cluster/control/cleanup.h"
+#include "console/cluster/testbed.h"
+#include "console/testing/check/workload.h"
 #include "console/cli/cli.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* History files. Any input must give either a history that is the same after writing and reading it
  * and can be checked, or an error that names the line. */
 #include "common/buf.h"
-#include "console/history/verdict.h"
+#include "console/testing/history/verdict.h"
 #include "tests/fuzz/target.h"
 
 #include <assert.h>

@@ -1,7 +1,7 @@
 /* Any bytes as the offline writes of a replica: as a file that `drover offline` reads, as the body
  * of a frame in such a file, and as the transactions of a merge. The store must stay usable. */
 #include "common/proto/privileges.h"
-#include "console/offline/contents.h"
+#include "console/data/offline/contents.h"
 #include "tests/fuzz/scratch_store.h"
 #include "tests/fuzz/target.h"
 

@@ -1,7 +1,7 @@
 /* Schema files. Any input must give either an error that names the file, or tables whose rows can
  * be made, whose values can be read back from their text, and whose keys lead back to their rows.
  */
-#include "console/load/datagen/rows.h"
+#include "console/testing/load/datagen/rows.h"
 #include "tests/fuzz/target.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 # Finds the unit tests that the changes since commit $SINCE concern.
 #
-# A module is a directory such as agent/store or console/proxy, or the loose files that begin with the same
+# A module is a directory such as agent/store or console/data/undo, or the loose files that begin with the same
 # word, such as common/buf.[ch]. It has changed if one of its files has, or a header that they include, even
 # indirectly. A test belongs to each module of which it, or a shared part of the tests, includes a header.
 #
@@ -33,7 +33,7 @@ sub includes_of {
 
 sub module_of {
 	my ($path) = @_;
-	return $path =~ m{^((?:agent|common|console)/[^/._]+)} ? $1 : ();
+	return $path =~ m{^((?:agent|common(?:/mysql(?=/\w+/))?|console(?:/\w+(?=/\w+/))?)/[^/._]+)} ? $1 : ();
 }
 
 # The files that can be reached from these along the edges, as a set.

@@ -2,7 +2,7 @@
  * checked for consistency at the end. */
 #include "tests/sim/agent_session.h"
 
-#include "console/history/verdict.h"
+#include "console/testing/history/verdict.h"
 
 #include <assert.h>
 #include <stdio.h>

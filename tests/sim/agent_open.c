@@ -2,7 +2,7 @@
  * accounts. They read, compute new balances from what they have read, and write them.
  *
  *   - Atomicity and durability: no transaction is half done, and no acknowledged one is lost or
- *     undone. The bank's history (console/history) checks transfers and reads.
+ *     undone. The bank's history (console/testing/history) checks transfers and reads.
  *   - No dirty reads: the first read of each transaction sees the correct sum of all balances.
  *     After its own writes, a transaction sees the sum changed by these alone.
  *   - One snapshot until the first write, then the newest state with the transaction's own writes.
@@ -13,7 +13,7 @@
  */
 #include "tests/sim/agent_session.h"
 
-#include "console/history/verdict.h"
+#include "console/testing/history/verdict.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -9,7 +9,7 @@
 #include "agent/store/store.h"
 #include "agent/wal/wal.h"
 #include "common/proto/record.h"
-#include "console/control/cleanup.h"
+#include "console/cluster/control/cleanup.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -15,12 +15,12 @@
  * and the seed of its campaign is printed; with --seed it becomes the first campaign.
  */
 #include "common/clock.h"
-#include "console/check/audit.h"
-#include "console/control/cleanup.h"
-#include "console/check/testbed.h"
-#include "console/control/control.h"
-#include "console/stress/digest.h"
-#include "console/stress/load.h"
+#include "console/testing/check/audit.h"
+#include "console/cluster/control/cleanup.h"
+#include "console/cluster/testbed.h"
+#include "console/cluster/control/control.h"
+#include "console/data/verify/digest.h"
+#include "console/testing/stress/load.h"
 #include "tests/torture/files.h"
 #include "tests/torture/restless.h"
 #include "tests/unit/seed.h"

@@ -1,7 +1,7 @@
 #include "tests/unit/binlog_kit.h"
 
-#include "console/migrate/binlog/decoder.h"
-#include "console/migrate/binlog/event.h"
+#include "console/data/migrate/binlog/decoder.h"
+#include "console/data/migrate/binlog/event.h"
 
 #include <stdlib.h>
 

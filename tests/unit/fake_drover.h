@@ -14,7 +14,7 @@
 #ifndef DROVER_TESTS_UNIT_FAKE_DROVER_H
 #define DROVER_TESTS_UNIT_FAKE_DROVER_H
 
-#include "console/ui/job.h"
+#include "console/watch/ui/job.h"
 
 /* Creates the script in a new directory under /tmp and returns its path. */
 const char *fake_drover_begin(void);

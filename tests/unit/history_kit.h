@@ -3,8 +3,8 @@
 #ifndef DROVER_TESTS_UNIT_HISTORY_KIT_H
 #define DROVER_TESTS_UNIT_HISTORY_KIT_H
 
-#include "console/history/operation.h"
-#include "console/history/verdict.h"
+#include "console/testing/history/operation.h"
+#include "console/testing/history/verdict.h"
 
 /* splitmix64 */
 uint64_t kit_next(uint64_t *random);

@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "common/prng.h"
-#include "console/feed/moment.h"
+#include "console/data/feed/moment.h"
 
 #include <assert.h>
 #include <stdio.h>

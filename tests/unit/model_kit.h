@@ -9,7 +9,7 @@
 #ifndef DROVER_TESTS_UNIT_MODEL_KIT_H
 #define DROVER_TESTS_UNIT_MODEL_KIT_H
 
-#include "console/model/model.h"
+#include "console/watch/model/model.h"
 
 /* 2026-01-31T10:00:00Z, the beginning of every story. */
 #define MODEL_KIT_BEGIN_US 1769853600000000u

@@ -2,7 +2,7 @@
 #ifndef DROVER_TESTS_UNIT_SCHEMA_KIT_H
 #define DROVER_TESTS_UNIT_SCHEMA_KIT_H
 
-#include "console/load/datagen/rows.h"
+#include "console/testing/load/datagen/rows.h"
 
 /* Parses a schema and fails the test if that fails. The caller frees it. */
 struct schema *schema_of(const char *yaml);

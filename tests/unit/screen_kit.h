@@ -5,7 +5,7 @@
 #ifndef DROVER_TESTS_UNIT_SCREEN_KIT_H
 #define DROVER_TESTS_UNIT_SCREEN_KIT_H
 
-#include "console/ui/ui.h"
+#include "console/watch/ui/ui.h"
 
 /* Opens a screen of this size like an xterm with 256 colours, in C.UTF-8. The theme "mono" has no
  * colours. */

@@ -1,5 +1,5 @@
 /* Addresses of databases. */
-#include "console/load/drivers/address.h"
+#include "console/client/address.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
-#include "console/load/report/aggregate_page.h"
-#include "console/load/report/aggregate_print.h"
-#include "console/load/report/aggregate_show.h"
-#include "console/load/run/roll.h"
+#include "console/testing/load/report/aggregate_page.h"
+#include "console/testing/load/report/aggregate_print.h"
+#include "console/testing/load/report/aggregate_show.h"
+#include "console/testing/load/run/roll.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,10 +1,10 @@
 /* What a SQLite file is made of and in which order; changes applied to a copy of a backup; a
  * fetched file made a plain one. */
 #include "agent/startup/replay.h"
-#include "console/backup/content.h"
-#include "console/backup/finish.h"
-#include "console/backup/layout.h"
-#include "console/backup/replay.h"
+#include "console/data/backup/content.h"
+#include "console/data/backup/finish.h"
+#include "console/data/backup/layout.h"
+#include "console/data/backup/replay.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -2,8 +2,8 @@
  * and sending statements to a cluster. The client's functions are this file's own. */
 #include "common/clock.h"
 #include "common/proto/snapshot_wire.h"
-#include "console/backup/fetch.h"
-#include "console/backup/sender.h"
+#include "console/data/backup/fetch.h"
+#include "console/data/backup/sender.h"
 
 #include <assert.h>
 #include <inttypes.h>

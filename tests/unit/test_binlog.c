@@ -1,8 +1,8 @@
 /* The decoder of binary logs, on the recordings of tests/data/binlog and on single statements. */
 #include "common/file.h"
 #include "common/prng.h"
-#include "console/migrate/binlog/scalar.h"
-#include "console/migrate/binlog/statement.h"
+#include "console/data/migrate/binlog/scalar.h"
+#include "console/data/migrate/binlog/statement.h"
 #include "tests/unit/binlog_kit.h"
 #include "tests/unit/seed.h"
 

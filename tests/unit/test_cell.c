@@ -1,5 +1,5 @@
-#include "console/load/datagen/cell.h"
-#include "console/load/datagen/type_words.h"
+#include "console/testing/load/datagen/cell.h"
+#include "console/testing/load/datagen/type_words.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* A log held against what was sent: what passes, and each kind of fault. */
 #include "common/proto/record.h"
-#include "console/check/audit.h"
+#include "console/testing/check/audit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The cleanup puts away what a killed program leaves, and nothing else. */
-#include "console/control/cleanup.h"
+#include "console/cluster/control/cleanup.h"
 
 #include <setjmp.h>
 #include <signal.h>

@@ -1,8 +1,8 @@
 /* What drover declares of the client libraries that it loads, compared with their own headers: the
  * compiler does nearly all of this test.
  * Needs: client-headers */
-#include "console/load/drivers/mysql/libmariadb.h"
-#include "console/load/drivers/postgresql/libpq.h"
+#include "console/client/libmariadb.h"
+#include "console/testing/load/drivers/postgresql/libpq.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

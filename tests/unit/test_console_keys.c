@@ -3,7 +3,7 @@
  *
  * Needs: sampled */
 #include "common/prng.h"
-#include "console/ui/keymap.h"
+#include "console/watch/ui/keymap.h"
 #include "tests/unit/model_kit.h"
 #include "tests/unit/screen_kit.h"
 

@@ -1,7 +1,7 @@
 /* From keys to commands: the prompt, questions, refusals, pages. */
-#include "console/ui/action.h"
-#include "console/ui/drawing/wrap.h"
-#include "console/ui/typed.h"
+#include "console/watch/ui/action.h"
+#include "console/watch/ui/drawing/wrap.h"
+#include "console/watch/ui/typed.h"
 #include "tests/unit/fake_drover.h"
 #include "tests/unit/model_kit.h"
 #include "tests/unit/screen_kit.h"

@@ -1,4 +1,4 @@
-#include "console/control/control.h"
+#include "console/cluster/control/control.h"
 
 #include "console/cluster/lifecycle.h"
 
@@ -291,7 +291,8 @@ static void watch_as_over_ssh(struct scene *s, pid_t pid)
 	char line[256];
 
 	snprintf(line, sizeof line,
-		 ". console/control/agent.sh; cd %s && while state_of %d; [ \"$state\" ]; do :; "
+		 ". console/cluster/control/agent.sh; cd %s && while state_of %d; [ \"$state\" ]; "
+		 "do :; "
 		 "done",
 		 s->dir, (int)pid);
 	assert_int_equal(system(line), 0);

@@ -1,10 +1,10 @@
 /* The coordinator and its workers over real sockets, on loopback. */
-#include "console/load/run/coordinator.h"
+#include "console/testing/load/run/coordinator.h"
 
 #include "common/clock.h"
 #include "console/cli/running_load.h"
-#include "console/load/run/join.h"
-#include "console/model/load_watch.h"
+#include "console/testing/load/run/join.h"
+#include "console/watch/model/load_watch.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,4 +1,4 @@
-#include "console/load/run/deal.h"
+#include "console/testing/load/run/deal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "console/doctor/checks.h"
+#include "console/admin/doctor/checks.h"
 
 #include "tests/unit/made_up_cluster.h"
 

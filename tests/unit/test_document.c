@@ -1,7 +1,7 @@
 /* Rows as MongoDB documents, with libbson.
  *
  * Needs: mongodb */
-#include "console/load/drivers/document.h"
+#include "console/testing/load/drivers/document.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

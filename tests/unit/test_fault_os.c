@@ -1,5 +1,5 @@
 /* What the hosts' shells are told, so that their kernels make the network bad. */
-#include "console/faults/fault_os.h"
+#include "console/testing/faults/fault_os.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The schedules of fault runs. */
-#include "console/check/fault_plan.h"
+#include "console/testing/check/fault_plan.h"
 
 #include "tests/unit/link_fixture.h"
 

@@ -1,5 +1,5 @@
 /* The words of `drover fault add`, and what each node is told of them. */
-#include "console/faults/fault_spec.h"
+#include "console/testing/faults/fault_spec.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

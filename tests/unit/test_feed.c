@@ -1,9 +1,9 @@
 /* The change feed's lines: each kind of value and change written and read back, filters, moments
  * and the end that --until names. */
 #include "common/proto/record.h"
-#include "console/feed/feed_line.h"
-#include "console/feed/moment.h"
-#include "console/feed/change.h"
+#include "console/data/feed/feed_line.h"
+#include "console/data/feed/moment.h"
+#include "console/data/feed/change.h"
 
 #include <math.h>
 #include <setjmp.h>

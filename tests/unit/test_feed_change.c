@@ -1,7 +1,7 @@
 /* Entries of the log as `drover wal` prints them, pages of it, and the comparison of digests. */
 #include "common/proto/record.h"
-#include "console/feed/change.h"
-#include "console/stress/digest.h"
+#include "console/data/feed/change.h"
+#include "console/data/verify/digest.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

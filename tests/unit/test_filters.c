@@ -1,5 +1,5 @@
 /* What is made of a replica's filters for people. */
-#include "console/backup/filters.h"
+#include "console/data/backup/filters.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

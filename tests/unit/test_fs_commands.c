@@ -1,6 +1,6 @@
 /* How `drover fs` reads paths, and how it shows names and rows. */
-#include "console/commands/fs_place.h"
-#include "console/commands/fs_rows.h"
+#include "console/fs/commands/fs_place.h"
+#include "console/fs/commands/fs_rows.h"
 #include "console/text/file_name.h"
 #include "tests/unit/printed.h"
 

@@ -1,8 +1,8 @@
-#include "console/ui/drawing/graph.h"
-#include "console/ui/drawing/pane.h"
-#include "console/ui/views/spark.h"
-#include "console/ui/views/heat.h"
-#include "console/ui/views/log_progress.h"
+#include "console/watch/ui/drawing/graph.h"
+#include "console/watch/ui/drawing/pane.h"
+#include "console/watch/ui/views/spark.h"
+#include "console/watch/ui/views/heat.h"
+#include "console/watch/ui/views/log_progress.h"
 
 #include <math.h>
 #include <setjmp.h>

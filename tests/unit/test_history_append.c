@@ -1,5 +1,5 @@
 /* The list-append checker: every kind of anomaly by hand, and by chance. */
-#include "console/history/graph.h"
+#include "console/testing/history/graph.h"
 #include "tests/unit/history_kit.h"
 
 #include <inttypes.h>

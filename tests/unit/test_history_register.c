@@ -1,6 +1,6 @@
 /* The register checker: histories written out, random ones, against all permutations, and at size.
  */
-#include "console/history/register_search.h"
+#include "console/testing/history/register_search.h"
 #include "tests/unit/history_kit.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* The checker of banks and counters, and the search that explains a read. */
-#include "console/history/explain.h"
+#include "console/testing/history/explain.h"
 #include "tests/unit/history_kit.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* From the agents' log lines to events, incidents and their summaries. */
-#include "console/report/summary.h"
+#include "console/watch/report/summary.h"
 
 #include "common/clock.h"
 #include "common/proto/event_line.h"

@@ -1,6 +1,6 @@
 /* The Protocol Buffers messages that drover load writes to Kafka, compared with what protoc reads.
  * Needs: protoc */
-#include "console/load/drivers/kafka_proto.h"
+#include "console/testing/load/drivers/kafka_proto.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
 #include "console/cluster/lifecycle.h"
 
 #include "common/rpc.h"
-#include "console/control/control.h"
+#include "console/cluster/control/control.h"
 #include "tests/unit/printed.h"
 
 #include <setjmp.h>

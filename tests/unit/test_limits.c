@@ -1,6 +1,6 @@
-#include "console/load/result/limits.h"
+#include "console/testing/load/result/limits.h"
 
-#include "console/load/report/compare.h"
+#include "console/testing/load/report/compare.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,10 +1,10 @@
 /* The address forms of each driver, with the parsers of the real libraries. Nothing connects.
  * Needs: mongodb postgresql */
 #include "common/url.h"
-#include "console/load/drivers/mongodb_address.h"
-#include "console/load/drivers/mysql/mysql_address.h"
-#include "console/load/drivers/postgresql/postgresql_address.h"
-#include "console/load/run/target.h"
+#include "console/client/mysql_address.h"
+#include "console/testing/load/drivers/mongodb_address.h"
+#include "console/testing/load/drivers/postgresql/postgresql_address.h"
+#include "console/testing/load/run/target.h"
 #include "tests/unit/seed.h"
 
 #include <setjmp.h>

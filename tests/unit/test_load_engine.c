@@ -1,6 +1,6 @@
 /* The load engine against a client of this test's own: tables in memory, answers from two threads,
  * and lies on demand. It takes the place of common/client/ when this program is linked. */
-#include "console/stress/load.h"
+#include "console/testing/stress/load.h"
 #include "tests/unit/seed.h"
 
 #include <pthread.h>

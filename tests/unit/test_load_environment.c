@@ -1,5 +1,5 @@
 /* What a worker says about control groups, on files as the kernel writes them. */
-#include "console/load/run/environment.h"
+#include "console/testing/load/run/environment.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

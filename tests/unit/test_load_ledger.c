@@ -1,4 +1,4 @@
-#include "console/stress/ledger.h"
+#include "console/testing/stress/ledger.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

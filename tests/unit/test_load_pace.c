@@ -1,5 +1,5 @@
-#include "console/load/pace.h"
-#include "console/load/tally.h"
+#include "console/testing/load/pace.h"
+#include "console/testing/load/tally.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

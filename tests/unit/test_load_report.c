@@ -1,5 +1,5 @@
 #include "tests/unit/figure.h"
-#include "console/stress/report.h"
+#include "console/testing/stress/report.h"
 
 #include <jansson.h>
 #include <setjmp.h>

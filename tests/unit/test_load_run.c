@@ -1,9 +1,9 @@
 /* Workers as processes. This program is its own worker: run_local starts it again as "load worker",
  * and --as says what this worker does. */
-#include "console/load/run/run.h"
+#include "console/testing/load/run/run.h"
 
 #include "common/clock.h"
-#include "console/load/run/join.h"
+#include "console/testing/load/run/join.h"
 
 #include <setjmp.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 /* The choice of rates in stages, against model servers whose limit is known. */
-#include "console/load/result/stages.h"
+#include "console/testing/load/result/stages.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* What happens over time in a load test: outages, stages of several workers, and progress lines. */
-#include "console/load/result/outages.h"
-#include "console/load/report/aggregate_page.h"
-#include "console/load/run/roll.h"
-#include "console/load/run/watch.h"
+#include "console/testing/load/result/outages.h"
+#include "console/testing/load/report/aggregate_page.h"
+#include "console/testing/load/run/roll.h"
+#include "console/testing/load/run/watch.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "console/load/versions.h"
+#include "console/testing/load/versions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

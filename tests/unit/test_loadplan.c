@@ -1,7 +1,7 @@
-#include "console/load/deploy/databases.h"
-#include "console/load/deploy/plan_flags.h"
-#include "console/load/deploy/write.h"
-#include "console/load/deploy/yaml_out.h"
+#include "console/testing/load/deploy/databases.h"
+#include "console/testing/load/deploy/plan_flags.h"
+#include "console/testing/load/deploy/write.h"
+#include "console/testing/load/deploy/yaml_out.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

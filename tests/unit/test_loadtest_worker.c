@@ -1,10 +1,10 @@
 /* A worker of the load test against a source in memory that loses connections, is overloaded, and
  * does things late. Rows are this test's own too: an id, and a value that follows from row and
  * version. */
-#include "console/load/versions.h"
-#include "console/load/run/progress.h"
-#include "console/load/run/verify.h"
-#include "console/load/run/worker.h"
+#include "console/testing/load/versions.h"
+#include "console/testing/load/run/progress.h"
+#include "console/testing/load/run/verify.h"
+#include "console/testing/load/run/worker.h"
 
 #include <dirent.h>
 #include <pthread.h>

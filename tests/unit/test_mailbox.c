@@ -1,4 +1,4 @@
-#include "console/model/mailbox.h"
+#include "console/watch/model/mailbox.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "console/ui/views/partition_plan.h"
+#include "console/watch/ui/views/partition_plan.h"
 #include "tests/unit/model_kit.h"
 
 #include <setjmp.h>

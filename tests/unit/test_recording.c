@@ -1,4 +1,4 @@
-#include "console/model/recording.h"
+#include "console/watch/model/recording.h"
 
 #include "tests/unit/model_kit.h"
 

@@ -1,8 +1,8 @@
 /* What the console keeps between sessions, in files that people write in too. */
 #include "console/cli/home.h"
 #include "common/config/ini_edit.h"
-#include "console/ui/remember.h"
-#include "console/ui/ui.h"
+#include "console/watch/ui/remember.h"
+#include "console/watch/ui/ui.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

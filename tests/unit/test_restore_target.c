@@ -1,5 +1,5 @@
 /* What a restore reports when the cluster does not respond as it should. */
-#include "console/backup/target.h"
+#include "console/data/backup/target.h"
 
 #include "tests/unit/fake_cluster.h"
 #include "tests/unit/printed.h"

@@ -1,4 +1,4 @@
-#include "console/load/result/result.h"
+#include "console/testing/load/result/result.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

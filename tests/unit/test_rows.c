@@ -1,4 +1,4 @@
-#include "console/load/datagen/number.h"
+#include "console/testing/load/datagen/number.h"
 #include "tests/unit/schema_kit.h"
 
 #include <setjmp.h>

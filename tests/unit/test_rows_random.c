@@ -4,7 +4,7 @@
 #include "common/prng.h"
 #include "tests/unit/schema_kit.h"
 #include "tests/unit/seed.h"
-#include "console/load/datagen/type_words.h"
+#include "console/testing/load/datagen/type_words.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Written schedules of faults: what is read, and what is said of mistakes. */
-#include "console/faults/schedule.h"
+#include "console/testing/faults/schedule.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
-#include "console/load/datagen/generator.h"
+#include "console/testing/load/datagen/generator.h"
 #include "tests/unit/alloc_failure.h"
 #include "tests/unit/schema_kit.h"
-#include "console/load/datagen/type_words.h"
+#include "console/testing/load/datagen/type_words.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
  * one that was agreed on, in tests/screens. `make screens` draws them anew; `git diff` is the
  * review. */
 #include "common/buf.h"
-#include "console/ui/job.h"
-#include "console/ui/question.h"
+#include "console/watch/ui/job.h"
+#include "console/watch/ui/question.h"
 #include "tests/unit/model_kit.h"
 #include "tests/unit/screen_kit.h"
 

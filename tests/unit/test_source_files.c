@@ -1,5 +1,5 @@
-#include "console/load/drivers/files/csv.h"
-#include "console/load/drivers/files/jsonl.h"
+#include "console/testing/load/drivers/files/csv.h"
+#include "console/testing/load/drivers/files/jsonl.h"
 
 #include <setjmp.h>
 #include <signal.h>

@@ -1,7 +1,7 @@
 /* HTTP requests to databases, against a server that does what a test tells it to.
  * Needs: curl */
 #include "common/url.h"
-#include "console/load/drivers/http.h"
+#include "console/client/http.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

@@ -1,7 +1,7 @@
 /* Kafka as a source, against the cluster that librdkafka has for tests. That one does not notice
  * when a message is sent twice, as real ones do: here the client must not do it.
  * Needs: librdkafka */
-#include "console/load/drivers/kafka.h"
+#include "console/testing/load/drivers/kafka.h"
 #include "common/library.h"
 
 #include <pthread.h>

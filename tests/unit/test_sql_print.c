@@ -1,5 +1,5 @@
 #include "console/text/display.h"
-#include "console/sql/print.h"
+#include "console/data/sql/print.h"
 
 #include <jansson.h>
 #include <math.h>

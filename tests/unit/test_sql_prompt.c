@@ -1,6 +1,6 @@
 /* The SQL prompt and scripts, against an executor that writes down what it is sent. */
-#include "console/control/cleanup.h"
-#include "console/sql/prompt.h"
+#include "console/cluster/control/cleanup.h"
+#include "console/data/sql/prompt.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 #include "common/prng.h"
-#include "console/load/workload/sql_template.h"
+#include "console/testing/load/workload/sql_template.h"
 #include "tests/unit/seed.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* SQL for the tables of a load test, and values as PostgreSQL writes them. */
-#include "console/load/datagen/rows.h"
-#include "console/load/drivers/postgresql/postgresql_text.h"
-#include "console/load/drivers/sql_text.h"
+#include "console/testing/load/datagen/rows.h"
+#include "console/testing/load/drivers/postgresql/postgresql_text.h"
+#include "console/testing/load/drivers/sql_text.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,9 +2,9 @@
  * requests and fails where it is told to, which no real server does at an exact request.
  * tests/e2e/load_workload.t uses real servers. */
 #include "common/prng.h"
-#include "console/load/datagen/mix.h"
-#include "console/load/workload/sql_link.h"
-#include "console/load/workload/sql_workload.h"
+#include "console/testing/load/datagen/mix.h"
+#include "console/testing/load/workload/sql_link.h"
+#include "console/testing/load/workload/sql_workload.h"
 #include "tests/unit/seed.h"
 
 #include <math.h>

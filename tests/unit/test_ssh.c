@@ -1,6 +1,6 @@
-#include "console/control/known_hosts.h"
-#include "console/control/quote.h"
-#include "console/control/ssh_settings.h"
+#include "console/cluster/control/known_hosts.h"
+#include "console/cluster/control/quote.h"
+#include "console/cluster/control/ssh_settings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

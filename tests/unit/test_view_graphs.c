@@ -1,5 +1,5 @@
 /* The views over time, on small and large screens: what must be readable is there. */
-#include "console/ui/views/log_progress.h"
+#include "console/watch/ui/views/log_progress.h"
 #include "tests/unit/model_kit.h"
 #include "tests/unit/screen_kit.h"
 

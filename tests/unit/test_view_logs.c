@@ -1,5 +1,5 @@
 /* The view of all logs and the one of the logs' entries, drawn without a terminal. */
-#include "console/ui/ui.h"
+#include "console/watch/ui/ui.h"
 #include "tests/unit/model_kit.h"
 #include "tests/unit/screen_kit.h"
 

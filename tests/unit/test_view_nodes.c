@@ -1,4 +1,4 @@
-#include "console/ui/job.h"
+#include "console/watch/ui/job.h"
 #include "tests/unit/model_kit.h"
 #include "tests/unit/screen_kit.h"
 

@@ -1,8 +1,8 @@
 /* The console's SQL prompt, with a program in place of `drover sql` that writes down what it is
  * sent and answers what the test has laid there. */
-#include "console/control/cleanup.h"
-#include "console/ui/job.h"
-#include "console/ui/ui.h"
+#include "console/cluster/control/cleanup.h"
+#include "console/watch/ui/job.h"
+#include "console/watch/ui/ui.h"
 #include "tests/unit/model_kit.h"
 #include "tests/unit/screen_kit.h"
 

@@ -1,7 +1,7 @@
 /* Appends to a real file, past the system's cache and through it. */
 #include "agent/wal/append.h"
 #include "agent/wal/wal.h"
-#include "console/control/cleanup.h"
+#include "console/cluster/control/cleanup.h"
 #include "common/prng.h"
 
 #include <errno.h>

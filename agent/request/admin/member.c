@@ -377,7 +377,7 @@ static bool may(const struct job *job, struct err *e)
 	}
 	if (job->kind == JOB_JOIN ? who->role == LINK_ROLE_JOIN : who->role == LINK_ROLE_ADMIN)
 		return true;
-	/* A node may update its own address, and leave (console/kubernetes/pod_leave.h). */
+	/* A node may update its own address, and leave (console/admin/pod/pod_leave.h). */
 	if (job->kind == JOB_MEMBER && (r->op == MEMBER_ADDRESS || r->op == MEMBER_REMOVE) &&
 	    who->role == LINK_ROLE_NODE && who->node_id == r->id)
 		return true;

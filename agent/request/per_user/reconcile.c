@@ -11,7 +11,7 @@
 #include <string.h>
 
 /* The definitions, each followed by its indexes. Then the users' tables, and the mark of a restore
- * (console/backup/restore.h), both without SQL. */
+ * (console/data/backup/restore.h), both without SQL. */
 #define SCHEMA_SQL                                                                                \
 	"SELECT tbl_name, iif(tbl_name GLOB '*@', sql, NULL) FROM sqlite_schema WHERE (type = "   \
 	"'table' AND instr(name, '@')) OR (type = 'index' AND sql NOT NULL AND tbl_name GLOB "    \

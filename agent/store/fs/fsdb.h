@@ -2,7 +2,7 @@
  *
  * A namespace is a file system if it has the tables below and the view fs_volume, which is made
  * last: from then on SQL may only read there (schema.files). A restore also creates it last
- * (console/backup/restore_files.h), and until then all operations are refused.
+ * (console/data/backup/restore_files.h), and until then all operations are refused.
  *
  *   fs_super    settings and counters, by enum fsdb_key
  *   fs_inode    one row for each file, directory, link …; attributes. `parent`: of directories

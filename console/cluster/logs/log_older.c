@@ -1,6 +1,6 @@
 #include "console/cluster/logs/log_older.h"
 
-#include "console/control/control.h"
+#include "console/cluster/control/control.h"
 
 #include <dirent.h>
 #include <fcntl.h>

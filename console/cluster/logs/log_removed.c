@@ -1,7 +1,7 @@
 #include "console/cluster/logs/log_removed.h"
 
+#include "console/cluster/control/control.h"
 #include "console/cluster/logs/log_older.h"
-#include "console/control/control.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -5,8 +5,8 @@
 #include "common/proto/event_line.h"
 #include "console/cli/command.h"
 #include "console/cli/timestamp.h"
+#include "console/cluster/control/control.h"
 #include "console/cluster/logs/log_older.h"
-#include "console/control/control.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -4,11 +4,11 @@
 #include "common/config/ini_edit.h"
 #include "common/durable.h"
 #include "common/file.h"
+#include "console/cluster/control/cleanup.h"
+#include "console/cluster/control/container.h"
 #include "console/cluster/keys.h"
 #include "console/cluster/make_containers.h"
-#include "console/control/cleanup.h"
-#include "console/control/container.h"
-#include "console/kubernetes/make_kubernetes.h"
+#include "console/cluster/make_kubernetes.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,8 +4,8 @@
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
 #include "console/cluster/cluster_edit.h"
-#include "console/control/container.h"
-#include "console/control/ssh.h"
+#include "console/cluster/control/container.h"
+#include "console/cluster/control/ssh.h"
 #include "console/proxy/install/bundle.h"
 
 #include <string.h>

@@ -3,9 +3,9 @@
 #include "common/clock.h"
 #include "console/cli/cli.h"
 #include "console/cluster/compose.h"
-#include "console/control/container.h"
-#include "console/control/container_run.h"
-#include "console/control/engine.h"
+#include "console/cluster/control/container.h"
+#include "console/cluster/control/container_run.h"
+#include "console/cluster/control/engine.h"
 #include "console/proxy/install/bundle.h"
 #include "console/proxy/probe.h"
 

@@ -1,8 +1,8 @@
 #include "console/proxy/install/site.h"
 
+#include "console/cluster/control/quote.h"
+#include "console/cluster/control/ssh.h"
 #include "console/cluster/deploy.h"
-#include "console/control/quote.h"
-#include "console/control/ssh.h"
 #include "console/proxy/install/bundle.h"
 
 #include <errno.h>
@@ -13,8 +13,8 @@
 #define SCRIPT_BYTES_MAX 65536
 #define UNIT "drover-proxy@%s-%s.service"
 
-SSH_SCRIPT(proxy_script, "console/control/proxy.sh");
-SSH_SCRIPT(proxy_unit_text, "console/control/drover-proxy@.service");
+SSH_SCRIPT(proxy_script, "console/cluster/control/proxy.sh");
+SSH_SCRIPT(proxy_unit_text, "console/cluster/control/drover-proxy@.service");
 
 static void begin(struct buf *b, const struct site_job *j)
 {

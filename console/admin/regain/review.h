@@ -1,0 +1,18 @@
+/* The end of `drover regain`, as the new admin: recovers what group 0 holds, and prints who still
+ * has access.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_ADMIN_REGAIN_REVIEW_H
+#define DROVER_CONSOLE_ADMIN_REGAIN_REVIEW_H
+
+#include "console/admin/regain/survey.h"
+#include "console/cli/command.h"
+
+/* Writes keys/backup.key and the cluster files of users with keys, unless they exist. Lists users.
+ * `first`: the directory is new, so the backup key is also recorded as lost. */
+int review_cluster(struct cli *cli, bool first, struct err *e);
+/* Lists the keys that each host's sshd accepts, as far as the login can read them. */
+int review_ssh_keys(const struct survey *s, struct err *e);
+
+#endif

@@ -1,0 +1,18 @@
+/* Handles an --until that names the accident itself, and so would include it.
+ *
+ * If that leaves every --table dropped or truncated, there would be nothing to restore, so the
+ * restore ends before the accident instead. Otherwise the user may mean it, and gets a warning.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_BACKUP_ACCIDENT_H
+#define DROVER_CONSOLE_DATA_BACKUP_ACCIDENT_H
+
+#include "console/cli/command.h"
+#include "console/data/feed/moment.h"
+
+/* Reports the losses (common/proto/loss.h) on stderr. Returns true if it has moved *until, and the
+ * caller must begin again; it does so at most once. */
+bool accident_avoid(const struct cli *cli, json_t *losses, struct until *until);
+
+#endif

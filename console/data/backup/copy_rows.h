@@ -1,0 +1,117 @@
+/* Restores rows from a SQLite file into a namespace that is in use: rows that are missing, and on
+ * request also rows that differ. Other rows that were written since then stay.
+ *
+ * A row is identified by its table's primary key in the namespace, or else by a unique index
+ * without NULL. In a table without either, whole rows are compared and counted: if a row is there
+ * twice in the file and once in the namespace, one is missing.
+ *
+ * Rows are written by ordinary requests. If they fit (COPY_ROWS_ONE_BYTES), one request and so one
+ * transaction writes them all, otherwise there are many. Each request skips rows that have been
+ * written by others in the meantime, and rows that cannot be inserted because a row that they refer
+ * to is missing or another row has their unique value. A copy can therefore be repeated safely,
+ * and continued after an interruption. Triggers do not run for these rows unless the caller asks
+ * for it: each request drops the triggers and creates them again, so other clients never see them
+ * missing. Triggers that only maintain a full-text or other virtual table always run.
+ *
+ * A table that was dropped is created again, with its indexes and triggers.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_BACKUP_COPY_ROWS_H
+#define DROVER_CONSOLE_DATA_BACKUP_COPY_ROWS_H
+
+#include "console/data/backup/content.h"
+#include "console/data/backup/retype.h"
+
+/* Size of the encoded rows. Writing them blocks all other writers, for about 0.4 s on two busy
+ * cores. */
+#define COPY_ROWS_ONE_BYTES (2u << 20)
+
+struct texts {
+	char **at;
+	size_t n;
+};
+
+/* A foreign key. */
+struct copy_rows_reference {
+	struct texts from, to; /* columns; `to` are those of the referenced table */
+	char *parent;
+	bool cyclic; /* both tables are in one reference cycle, or are the same */
+};
+
+struct copy_rows_table {
+	char *name;
+	bool is_gone;
+	struct texts columns; /* columns that both sides have, without generated ones */
+	size_t *keys;	      /* positions in columns; none: whole rows are compared */
+	size_t keys_n;
+	struct texts added;    /* only the namespace has them: rows get their default */
+	struct texts dropped;  /* columns that only the file has: their values are left out */
+	struct retype *retype; /* NULL: no column has changed its type */
+	struct copy_rows_rules *rules;	      /* NULL if is_gone was set */
+	struct texts triggers, trigger_names; /* those that do not run by default */
+	struct texts indexing; /* names of those that also write to a virtual table */
+	struct texts makes;    /* if is_gone: statements that create the table and its indexes */
+	struct copy_rows_reference *references;
+	size_t references_n;
+	/* Results of the last copy_rows_compare: */
+	uint64_t rows; /* in the file */
+	uint64_t missing, different;
+	uint64_t bytes; /* of the rows to be written */
+};
+
+struct copy_rows_options {
+	struct client *client;
+	const char *namespace;
+	sqlite3 *db;		  /* the file; only read */
+	const char *const *names; /* names of tables; none: all */
+	size_t names_n;
+	bool overwrite; /* rows that differ get the file's values */
+	bool run_triggers;
+	bool (*interrupted)(void);
+	/* Reports the current step for the user; may be NULL. */
+	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
+	void *ctx;
+};
+
+struct copy_rows {
+	struct copy_rows_options o;	/* borrowed */
+	struct copy_rows_table *tables; /* referenced tables first */
+	size_t tables_n;
+	/* If no table is named: what else the file has. */
+	struct texts virtual_tables; /* they are not compared */
+	struct texts lost_views;     /* and routines, that the namespace lacks */
+	struct texts live_tables, live_virtual_tables;
+	struct caller *caller;
+	struct buf body;
+};
+
+/* Compares the definitions. ERR_NOT_FOUND: the file has no such table. ERR_REFUSED: a table cannot
+ * be restored this way; the text says what to do instead. */
+int copy_rows_open(struct copy_rows *m, const struct copy_rows_options *o, struct err *e);
+void copy_rows_done(struct copy_rows *m);
+
+/* Counts the missing and different rows. ERR_REFUSED: one that is to be written has a value that
+ * cannot be converted to the current type of its column, or the table has a new rule that a copy
+ * cannot observe. */
+int copy_rows_compare(struct copy_rows *m, struct err *e);
+/* Writes the rows that the last copy_rows_compare found. Call copy_rows_compare again to see what
+ * is still missing or different. *ret_once: all were written in one transaction. */
+int copy_rows_write(struct copy_rows *m, bool *ret_once, struct err *e);
+
+/* Private: passes on each missing or different row of a table, encoded (common/proto/value.h). */
+enum copy_rows_state { COPY_ROWS_MISSING, COPY_ROWS_DIFFERENT, COPY_ROWS_SAME };
+typedef int copy_rows_take(void *ctx, struct copy_rows_table *t, enum copy_rows_state state,
+			   struct slice row, struct err *e);
+int copy_rows_look(struct copy_rows *m, struct copy_rows_table *t, copy_rows_take *take, void *ctx,
+		   struct err *e);
+/* Private: passes on t->columns of each row in the namespace. */
+int copy_rows_each_live(const struct copy_rows *m, const struct copy_rows_table *t,
+			content_take *take, void *ctx, struct err *e);
+
+int texts_add(struct texts *t, const char *text, size_t n, struct err *e);
+void texts_done(struct texts *t);
+/* Ignores case, as SQL does for names. Returns t->n if there is no match. */
+size_t texts_find(const struct texts *t, const char *text);
+
+#endif

@@ -1,0 +1,98 @@
+#include "console/data/backup/copy_rows_rules.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SHOWN(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
+
+static int read_table(struct copy_rows_rules *r, const char *sql, struct my_table *ret_table,
+		      struct err *e)
+{
+	size_t n = strlen(sql);
+	char *kept = ast_allocate(&r->memory, n + 1);
+
+	if (!kept)
+		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
+	memcpy(kept, sql, n + 1);
+	int rc = my_table_of_note(slice_of(kept, n), slice_str(""), NULL, 0, &r->memory, ret_table,
+				  e);
+	if (rc == 0)
+		*ret_table = (struct my_table){0};
+	return rc < 0 ? rc : 0;
+}
+
+static bool has_check(const struct my_table *t, struct slice expression)
+{
+	for (uint32_t i = 0; i < t->checks_n; i++) {
+		if (!t->checks[i].ignored && slice_eq(t->checks[i].expression, expression))
+			return true;
+	}
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (slice_eq(t->columns[i].check, expression))
+			return true;
+	}
+	return false;
+}
+
+/* The rows of the file satisfy the checks that they were written under. */
+static void examine_check(struct copy_rows_rules *r, const char *sql, struct slice name,
+			  struct slice expression)
+{
+	char in_sqlite[MY_CHECK_NAME_MAX];
+
+	snprintf(in_sqlite, sizeof in_sqlite, "CONSTRAINT `%.*s` CHECK(", (int)name.n,
+		 (const char *)name.p);
+	if (expression.n && !has_check(&r->old, expression) && !strstr(sql, in_sqlite))
+		snprintf(r->obstacle, sizeof r->obstacle, "the new CHECK (%.*s)",
+			 SHOWN(expression));
+}
+
+static bool lists(const struct texts *t, struct slice name)
+{
+	for (size_t i = 0; i < t->n; i++) {
+		if (my_name_eq(slice_str(t->at[i]), name))
+			return true;
+	}
+	return false;
+}
+
+int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_table *t,
+			const char *old_sql, const char *new_sql,
+			const struct texts *without_default, struct err *e)
+{
+	struct copy_rows_rules *r = calloc(1, sizeof *r);
+
+	if (!r)
+		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
+	int rc = read_table(r, old_sql, &r->old, e);
+	if (!rc)
+		rc = read_table(r, new_sql, &r->now, e);
+	if (rc) {
+		copy_rows_rules_free(r);
+		return rc;
+	}
+	for (uint32_t i = 0; i < r->now.checks_n; i++) {
+		const struct my_check *c = &r->now.checks[i];
+		if (!c->ignored)
+			examine_check(r, new_sql, c->name, c->expression);
+	}
+	for (uint32_t i = 0; i < r->now.columns_n; i++) {
+		const struct my_column *c = &r->now.columns[i];
+		examine_check(r, new_sql, c->name, c->check);
+		if (c->flags & MY_DEFAULT_IS_SQL && lists(&t->added, c->name) &&
+		    lists(without_default, c->name))
+			snprintf(r->obstacle, sizeof r->obstacle,
+				 "the default of the new column %.*s", SHOWN(c->name));
+	}
+	*ret_rules = r;
+	return 0;
+}
+
+void copy_rows_rules_free(struct copy_rows_rules *r)
+{
+	if (!r)
+		return;
+	ast_release(&r->memory);
+	free(r);
+}

@@ -1,0 +1,40 @@
+/* The rules of a MySQL-defined table that its definition in SQLite does not enforce. A copy writes
+ * through the native protocol, so it must observe them itself:
+ *
+ *   - a unique key in a collation that ignores accents and case, for which SQLite has only NOCASE;
+ *   - a CHECK or a default that calls a function which SQLite lacks.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_BACKUP_COPY_ROWS_RULES_H
+#define DROVER_CONSOLE_DATA_BACKUP_COPY_ROWS_RULES_H
+
+#include "common/mysql/schema/table.h"
+#include "console/data/backup/copy_rows.h"
+
+struct copy_rows_rules {
+	struct ast_memory memory;
+	struct my_table old, now; /* in the file and in the namespace; empty: not MySQL's */
+	char obstacle[200];	  /* a new rule that the rows cannot be held to; empty: none */
+};
+
+/* copy_rows_rules.c. The table's CREATE TABLE statements, and its columns to which SQLite gives no
+ * default. */
+int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_table *t,
+			const char *old_sql, const char *new_sql,
+			const struct texts *without_default, struct err *e);
+void copy_rows_rules_free(struct copy_rows_rules *r);
+
+/* copy_rows_rules_unique.c: the values that a table's rows have in such keys, in a temporary file.
+ * Rows that others write afterwards are not seen. */
+struct unique_values;
+
+/* *ret_values is NULL if the table has no such key. */
+int unique_values_new(struct unique_values **ret_values, const struct copy_rows *m,
+		      const struct copy_rows_table *t, struct err *e);
+void unique_values_free(struct unique_values *u);
+/* `row` has the encoded values of t->columns. Returns 1 if they are now reserved for it, 0 if
+ * another row has one of them, or an error. Accepts NULL. */
+int unique_values_claim(struct unique_values *u, struct slice row, struct err *e);
+
+#endif

@@ -1,0 +1,28 @@
+/* Converts the values of a backup for columns whose MySQL type has changed since.
+ *
+ * SQLite stores any value in any column, and each MySQL type has its own stored format
+ * (common/mysql/type.h). An unconverted value would be accepted, and then compare or read wrongly.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_BACKUP_RETYPE_H
+#define DROVER_CONSOLE_DATA_BACKUP_RETYPE_H
+
+#include "common/err.h"
+#include "common/proto/value.h"
+
+struct my_table;
+struct retype;
+
+/* A table's definition in the backup and now, which must outlive the result, and the names of the
+ * columns that are restored. *ret_retype is NULL if the table has no MySQL definition or is
+ * unchanged. ERR_NOMEM */
+int retype_new(struct retype **ret_retype, const struct my_table *old, const struct my_table *now,
+	       char *const *columns, size_t columns_n, struct err *e);
+void retype_free(struct retype *r);
+
+/* Converts *v; the result is valid until the next call. Returns false, with *v unchanged, if the
+ * value does not fit the new type or its conversion cannot be known. r may be NULL. */
+bool retype_value(struct retype *r, size_t column, struct value *v);
+
+#endif

@@ -1,0 +1,35 @@
+/* Describes a backup: the single row of its table drover_backup.
+ *
+ * Threads: those of the database handle.
+ */
+#ifndef DROVER_CONSOLE_DATA_BACKUP_STAMP_H
+#define DROVER_CONSOLE_DATA_BACKUP_STAMP_H
+
+#include "common/config/conf.h"
+#include "common/proto/sql.h"
+#include "console/data/backup/db.h"
+#include "console/data/feed/moment.h"
+
+struct stamp {
+	char cluster_id[CONF_ID_MAX];
+	char namespace[SQL_NAMESPACE_MAX];
+	uint64_t namespace_id;
+	uint32_t group;
+	uint64_t seq, term; /* the last entry that the backup contains */
+	char made_at[CLOCK_TEXT_BYTES];
+	uint64_t incarnation; /* the id that seq refers to; 0: not known */
+	char options[128];    /* of the namespace, as in CREATE NAMESPACE; "": none */
+};
+
+/* If the file is not a drover backup, *ret_there is false and *ret_stamp stays as it is. */
+int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err *e);
+int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e);
+
+/* Whether the namespace's import was unfinished. */
+bool stamp_is_loading(const struct stamp *s);
+/* Whether the namespace has, or has had, offline writes enabled. */
+bool stamp_has_conflicts(const struct stamp *s);
+/* Removes the option ACCESS, and returns whether it was there. */
+bool stamp_drop_access(struct stamp *s);
+
+#endif

@@ -1,0 +1,51 @@
+/* The changes that the applier has read and not yet written, and their writing.
+ *
+ * A transaction waits here until its end. So a rollback in the log only shortens the queue, and no
+ * transaction of the target waits for the source.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_MIGRATE_APPLY_ROWS_H
+#define DROVER_CONSOLE_DATA_MIGRATE_APPLY_ROWS_H
+
+#include "console/data/migrate/bookmark.h"
+#include "console/data/migrate/changes.h"
+
+/* One database of the target. */
+struct destination {
+	const struct migration *m;
+	const char *name;
+	struct remote remote;
+	struct applied stored;	/* in its bookmark */
+	struct applied applied; /* the same, or later by transactions of other databases */
+	uint64_t stored_ms;
+	bool lax, checks_foreign_keys; /* of the session */
+};
+
+/* Connects and reads the bookmark. The caller closes d->remote, also after a failure. */
+int destination_open(struct destination *d, const struct migration *m, size_t database,
+		     struct err *e);
+/* Stores d->applied. ERR_CONFLICT: another command has the claim. */
+int destination_store(struct destination *d, struct err *e);
+
+struct row_queue {
+	struct queued_change *all;
+	size_t n;
+	size_t ended_n; /* these belong to transactions that have ended */
+	struct buf text;
+};
+
+void row_queue_init(struct row_queue *q);
+void row_queue_done(struct row_queue *q);
+/* Takes a row, a savepoint or a commit. `part` is applied.parts after a row. */
+int row_queue_add(struct row_queue *q, const struct source_change *c, uint64_t part, struct err *e);
+/* Undoes the open transaction back to a savepoint, or without a name all that is queued of it.
+ * false: the queue has no such savepoint. */
+bool row_queue_roll_back(struct row_queue *q, struct slice savepoint);
+void row_queue_forget_savepoints(struct row_queue *q);
+/* Commits the first n changes, at least `ended_n`, removes them, and adds their rows to *rows.
+ * After ERR_REFUSED, the transactions before the one that it names are committed. */
+int row_queue_write(struct row_queue *q, size_t n, struct destination *all, uint64_t *rows,
+		    struct err *e);
+
+#endif

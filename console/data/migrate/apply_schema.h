@@ -1,0 +1,22 @@
+/* Makes a schema change in the target exactly once.
+ *
+ * The statement cannot commit together with the bookmark. So the bookmark first gets a fingerprint
+ * of the object, and a later run repeats the statement only if that is still the same. A statement
+ * that leaves it the same is harmless to repeat, since no row is written in between. The exceptions
+ * exchange names, and are extended so that they also remove a marker.
+ *
+ * A named lock keeps a statement of an earlier run from ending later.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_MIGRATE_APPLY_SCHEMA_H
+#define DROVER_CONSOLE_DATA_MIGRATE_APPLY_SCHEMA_H
+
+#include "console/data/migrate/apply_rows.h"
+
+/* Makes the change that follows d->applied, and counts it in the bookmark. */
+int apply_schema_change(struct destination *d, const struct source_change *c, struct err *e);
+/* Finishes a change that an interrupted run has counted. */
+int apply_schema_clean_up(struct destination *d, struct err *e);
+
+#endif

@@ -1,0 +1,31 @@
+/* Has the leader merge a queue's transactions, as its replica would.
+ *
+ * The namespace records which ones it has, so after any failure the merge can be repeated. Only
+ * the queue's own namespace, or one that was restored from a backup, has that record from the
+ * start. Any other may have got the transactions' effects with a dump.
+ *
+ * Threads: the command's own.
+ */
+#ifndef DROVER_CONSOLE_DATA_OFFLINE_SEND_H
+#define DROVER_CONSOLE_DATA_OFFLINE_SEND_H
+
+#include "console/cli/command.h"
+#include "console/data/offline/contents.h"
+
+struct sending {
+	const struct contents *contents;
+	const char *node_name, *namespace;
+	int64_t ahead_us; /* of the replica's clock */
+	bool is_live;
+	bool trusts_namespace; /* otherwise only a restored one may take the queue */
+	uint64_t ns;
+	/* Transactions so far, also after a failure. */
+	uint64_t applied, listed, merged_before;
+};
+
+/* Sets `ns`, and trusts the queue's own namespace. ERR_REFUSED: there is no such namespace, it
+ * does not merge, or it may have some of the transactions without a record of them. */
+int send_prepare(struct cli *cli, struct sending *s, struct err *e);
+int send_all(struct cli *cli, struct sending *s, struct err *e);
+
+#endif

@@ -1,0 +1,28 @@
+/* Turns one time or position of a repository into a backup directory, as `drover backup DIR/` would
+ * have written it then. Every byte of it has been authenticated.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_REPOSITORY_DOWNLOAD_H
+#define DROVER_CONSOLE_DATA_REPOSITORY_DOWNLOAD_H
+
+#include "console/cli/command.h"
+#include "console/data/feed/moment.h"
+
+struct download_options {
+	const char *url;    /* NULL: the cluster's own, which first ships its log if necessary */
+	const char *dir;    /* exists and is empty; the caller removes it, also after a failure */
+	struct until until; /* all zero: the latest time */
+	const char *only;   /* one namespace with its user shards; NULL: all */
+	uint64_t namespace_id; /* not 0: `only` has this id and still exists; no user shards */
+	uint64_t incarnation;  /* of a position; 0: the latest */
+	json_t *losses;	       /* NULL, or an object that receives those of common/proto/loss.h */
+	bool quiet;	       /* prints only progress and warnings */
+	bool by_timestamp, allow_missing;
+};
+
+/* Says on stderr which time it is. The command must have ACCESS_FLAGS. ERR_REFUSED: there is no
+ * backup, it does not cover `until`, or it is of another cluster or incarnation. */
+int download_run(struct cli *cli, const struct download_options *o, struct err *e);
+
+#endif

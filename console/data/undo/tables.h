@@ -1,0 +1,81 @@
+/* The tables that an undo deals with, as the cluster defines them now: those that the transaction
+ * has changed, and those that they refer to.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_DATA_UNDO_TABLES_H
+#define DROVER_CONSOLE_DATA_UNDO_TABLES_H
+
+#include "common/client.h"
+#include "common/proto/change.h"
+#include "common/proto/undo.h"
+
+enum undo_column_kind {
+	UNDO_COLUMN_PLAIN,
+	UNDO_COLUMN_TIMESTAMP, /* ON UPDATE CURRENT_TIMESTAMP */
+	UNDO_COLUMN_COMPUTED,  /* generated in a MySQL table, and so in the log */
+	UNDO_COLUMN_GENERATED, /* by SQLite; never read or written */
+};
+
+struct undo_column {
+	char *name;
+	enum undo_column_kind kind;
+};
+
+struct undo_key {
+	uint32_t *columns, n;
+	uint64_t seed; /* of its hashes; the same on both sides of a foreign key */
+};
+
+struct undo_table {
+	uint32_t number;
+	char *name;
+	bool exists, is_shadow;
+	bool changed, truncated; /* by the transaction */
+	struct undo_column *columns;
+	uint32_t width;		  /* with a hidden rowid */
+	struct undo_key identity; /* by which the log names a row */
+	struct undo_key primary;  /* n 0: none is declared */
+	struct undo_key content;  /* the columns that an insert stores as they are given */
+	struct undo_key *foreign, *referenced;
+	uint32_t foreign_n, referenced_n;
+	struct buf timestamps; /* as in struct undo_change */
+	/* From undo_table_read(): what is known of the row before and after, and what was written.
+	 */
+	struct undo_cell *before, *after, *written;
+	/* From undo_plan_cells(). */
+	struct undo_cell *old, *new;
+	struct undo_cell *scratch;
+	/* Private: the last definition from the log, and the columns that its values belong to. */
+	struct buf definition;
+	uint32_t *places;
+};
+
+struct undo_tables {
+	struct caller *caller;
+	const char *namespace;
+	struct undo_table **all;
+	uint32_t n;
+	uint64_t seeds;
+};
+
+void undo_tables_done(struct undo_tables *ts);
+/* NULL: it is not among them. */
+struct undo_table *undo_tables_find(const struct undo_tables *ts, struct slice name);
+/* Adds a table that the transaction has changed, unless that was done. It need not exist. */
+int undo_tables_add(struct undo_tables *ts, struct slice name, struct undo_table **ret_table,
+		    struct err *e);
+
+/* Reads a change of a row. Columns that the table no longer has are left out. */
+int undo_table_read(struct undo_table *t, const struct change_line *l, struct err *e);
+
+/* Whether any of the key's cells is known; whether all are, and none is NULL. */
+bool undo_key_overlaps(const struct undo_key *k, const struct undo_cell *row);
+bool undo_key_is_complete(const struct undo_key *k, const struct undo_cell *row);
+/* Replaces *b by the key's values. Here and in the following, 1.0 is the same as 1, since the log
+ * may have either. */
+struct slice undo_key_encode(const struct undo_key *k, const struct undo_cell *row, struct buf *b);
+uint64_t undo_key_hash(const struct undo_key *k, const struct undo_cell *row);
+bool undo_cells_equal(const struct undo_cell *a, const struct undo_cell *b); /* and known */
+
+#endif

@@ -1,0 +1,342 @@
+/* Reads the transaction that is to be undone into the plan. */
+#include "console/data/undo/undo.h"
+
+#include "common/proto/merge.h"
+#include "common/proto/migration.h"
+#include "common/proto/user_shard.h"
+#include "common/sql_change.h"
+#include "console/data/undo/old_rows.h"
+
+#include <inttypes.h>
+
+/* --- finding it --- */
+
+struct candidates {
+	struct undo *u;
+	uint64_t n;
+	struct tx_position first;
+};
+
+static int note_candidate(void *ctx, const struct change_line *l, struct err *e)
+{
+	struct candidates *c = ctx;
+	struct undo *u = c->u;
+
+	(void)e;
+	if (l->tx == u->end.tx || (u->position.tx && l->tx != u->position.tx))
+		return 0;
+	if (c->n++ == 0)
+		c->first = undo_position_of(l);
+	u->end = (struct tx_position){l->entry->index + (l->parts - l->part), l->tx};
+	u->time_us = l->hlc_us;
+	slice_copy(l->user, u->user, sizeof u->user);
+	return 0;
+}
+
+static int find_transaction(struct undo *u, struct err *e)
+{
+	struct candidates c = {.u = u};
+
+	if (undo_read_log(u, u->position.seq, u->position.seq, note_candidate, &c, e))
+		return e->code;
+	if (c.n == 0)
+		return err_set(e, ERR_REFUSED,
+			       "%s has no transaction at %s; 'drover search wal' finds a "
+			       "transaction's position and database",
+			       u->namespace, tx_position_text(u->position).text);
+	if (c.n > 1)
+		return err_set(e, ERR_REFUSED,
+			       "entry %" PRIu64 " has %" PRIu64
+			       " transactions; name one from %s to %s, as 'drover search wal' does",
+			       u->position.seq, c.n, tx_position_text(c.first).text,
+			       tx_position_text(u->end).text);
+	u->position = c.first;
+	return 0;
+}
+
+/* --- its changes --- */
+
+static bool is_selected(const struct undo *u, struct slice table)
+{
+	size_t at = 0;
+
+	for (const char *name; (name = cli_next(u->cli, "table", &at));)
+		if (slice_is(table, name))
+			return true;
+	return !cli_given(u->cli, "table") && !slice_ends(table, MERGE_OWNER) &&
+	       !migration_owns(table) && !slice_begins(table, "sqlite_");
+}
+
+static int add_table(struct undo *u, struct slice name, struct undo_table **ret_table,
+		     struct err *e)
+{
+	if (undo_tables_add(&u->tables, name, ret_table, e))
+		return e->code;
+	if (!(*ret_table)->exists)
+		return err_set(e, ERR_REFUSED,
+			       "table %s was dropped or renamed since; 'drover restore --before' "
+			       "gives its earlier rows",
+			       (*ret_table)->name);
+	if ((*ret_table)->is_shadow)
+		return err_set(e, ERR_REFUSED,
+			       "it has changed %s, a part of a full-text or R-tree table; undo its "
+			       "other tables with --table, and then rebuild that one",
+			       (*ret_table)->name);
+	return 0;
+}
+
+/* Notes schema changes. A table that is rebuilt is dropped too, and another is renamed to it. */
+static int take_statement(void *ctx, const struct change_line *l, struct err *e)
+{
+	struct undo *u = ctx;
+	struct sql_change c;
+
+	(void)e;
+	if (l->tx != u->position.tx || l->record)
+		return 0;
+	sql_change_of(l->sql, &c);
+	if (c.kind == SQL_CHANGE_TRUNCATE || !is_selected(u, slice_str(c.table)))
+		return 0;
+	if (c.kind == SQL_CHANGE_DROP && token_follows(l->sql, 0, "DROP TABLE")) {
+		buf_append(&u->dropped, c.table, strlen(c.table) + 1);
+		return 0;
+	}
+	size_t n = strlen(c.new_name) + 1;
+	if (c.kind == SQL_CHANGE_RENAME && u->dropped.len >= n &&
+	    memcmp(u->dropped.data + u->dropped.len - n, c.new_name, n) == 0)
+		buf_cut(&u->dropped, u->dropped.len - n);
+	u->alters = true;
+	return 0;
+}
+
+static int take_truncate(struct undo *u, struct slice sql, struct err *e)
+{
+	struct undo_table *t;
+	struct sql_change c;
+
+	sql_change_of(sql, &c);
+	if (c.kind != SQL_CHANGE_TRUNCATE || !is_selected(u, slice_str(c.table)))
+		return 0;
+	if (add_table(u, slice_str(c.table), &t, e))
+		return e->code;
+	t->truncated = u->from_backup = true;
+	return 0;
+}
+
+/* Adds a change to what the transaction has done to the row so far. */
+static int take_row(struct undo *u, struct undo_table *t, const struct change_line *l,
+		    struct err *e)
+{
+	enum record_kind kind = l->record->kind;
+	struct undo_row row = {.table = t, .verb = UNDO_DELETE};
+
+	if (kind != RECORD_INSERT) {
+		struct slice key = undo_key_encode(&t->identity, t->before, &u->key);
+		int found = undo_plan_find(u->plan, t, key, &row, e);
+		if (found < 0)
+			return found;
+		if (!found) {
+			row.verb = UNDO_UPDATE;
+			row.old = undo_encode(&u->old, t, t->before);
+			u->from_backup |= !l->before;
+		}
+	}
+	if (kind == RECORD_DELETE && row.verb == UNDO_DELETE)
+		return undo_plan_remove(u->plan, row.id, e);
+	if (kind == RECORD_DELETE) {
+		row.verb = UNDO_INSERT;
+		row.key = row.new = slice_str("");
+		return undo_store(u, &row, e);
+	}
+	undo_plan_cells(&row);
+	for (uint32_t i = 0; i < t->width; i++)
+		if (t->written[i].known)
+			t->new[i] = t->written[i];
+	row.new = undo_encode(&u->new, t, t->new);
+	row.key = undo_key_encode(&t->identity, t->after, &u->key);
+	return undo_store(u, &row, e);
+}
+
+static int take_change(void *ctx, const struct change_line *l, struct err *e)
+{
+	struct undo *u = ctx;
+	struct undo_table *t;
+
+	if (l->tx != u->position.tx)
+		return 0;
+	if (!l->record)
+		return take_truncate(u, l->sql, e);
+	if (l->record->kind == RECORD_SEQUENCE || !is_selected(u, l->table))
+		return 0;
+	if (add_table(u, l->table, &t, e) || undo_table_read(t, l, e))
+		return e->code;
+	return take_row(u, t, l, e);
+}
+
+static int check_selection(const struct undo *u, struct err *e)
+{
+	size_t at = 0;
+
+	for (const char *name; (name = cli_next(u->cli, "table", &at));) {
+		const struct undo_table *t = undo_tables_find(&u->tables, slice_str(name));
+		if (!t || !t->changed)
+			return err_set(e, ERR_REFUSED,
+				       "it has changed no table '%s'; a dry run without --table "
+				       "lists their names",
+				       name);
+	}
+	return u->tables.n ? 0 : err_set(e, ERR_REFUSED, "it has changed no rows");
+}
+
+static int refuse_schema_change(struct undo *u, struct err *e)
+{
+	struct slice parent = user_shard_parent(slice_str(u->namespace));
+
+	for (size_t at = 0; at < u->dropped.len;) {
+		struct slice name = slice_str((const char *)u->dropped.data + at);
+		struct undo_table *t;
+		/* Just before this entry, the table was gone already. */
+		if (user_shard_number(u->namespace) && slice_ends(name, "@")) {
+			buf_clear(&u->dropped);
+			u->alters = false;
+			return err_set(e, ERR_REFUSED,
+				       "it only follows a DROP TABLE in %.*s; give the position of "
+				       "that one, from 'drover search wal drop'",
+				       (int)parent.n, (const char *)parent.p);
+		}
+		if (undo_tables_add(&u->tables, name, &t, e))
+			return e->code;
+		u->recreated |= t->exists;
+		at += name.n + 1;
+	}
+	return err_set(e, ERR_REFUSED, "it has changed the schema");
+}
+
+int undo_read_original(struct undo *u, struct err *e)
+{
+	if (find_transaction(u, e) ||
+	    undo_read_log(u, u->position.seq, u->end.seq, take_statement, u, e))
+		return e->code;
+	if (u->alters || u->dropped.len)
+		return refuse_schema_change(u, e);
+	u->next_seq = u->end.seq;
+	int rc = undo_read_log(u, u->position.seq, u->end.seq, take_change, u, e);
+	return rc ? rc : check_selection(u, e);
+}
+
+/* --- completing the plan --- */
+
+static int claim(struct undo *u, const struct undo_row *row, enum undo_claim kind,
+		 const struct undo_key *key, const struct undo_cell *cells, struct err *e)
+{
+	if (!key->n || (kind != UNDO_CLAIM_CONTENT && !undo_key_is_complete(key, cells)))
+		return 0;
+	return undo_plan_claim(u->plan, kind, undo_key_hash(key, cells), row->id, e);
+}
+
+int undo_add_claims(struct undo *u, const struct undo_row *row, struct err *e)
+{
+	const struct undo_table *t = row->table;
+	const struct undo_cell *changed = row->verb == UNDO_INSERT ? t->old : t->new;
+	enum undo_claim holds = row->verb == UNDO_UPDATE ? UNDO_CLAIM_MOVED : UNDO_CLAIM_HELD;
+	int rc = 0;
+
+	for (uint32_t i = 0; i < t->width; i++)
+		t->scratch[i] = t->new[i].known ? t->new[i] : t->old[i];
+	if (row->verb == UNDO_INSERT)
+		rc = claim(u, row, UNDO_CLAIM_CONTENT, &t->content, t->old, e);
+	if (!rc && undo_key_overlaps(&t->primary, changed))
+		rc = claim(u, row, UNDO_CLAIM_KEY, &t->primary, t->old, e);
+	for (uint32_t i = 0; i < t->foreign_n && !rc; i++)
+		if (undo_key_overlaps(&t->foreign[i], changed))
+			rc = claim(u, row, UNDO_CLAIM_PARENT, &t->foreign[i], t->old, e);
+	for (uint32_t i = 0; i < t->referenced_n && !rc; i++)
+		if (undo_key_overlaps(&t->referenced[i], changed) &&
+		    !(rc = claim(u, row, holds, &t->referenced[i], t->old, e)))
+			rc = claim(u, row, holds, &t->referenced[i], t->scratch, e);
+	return rc;
+}
+
+/* Leaves an update only the cells that have to be written. */
+static int complete_row(struct undo *u, struct undo_row *row, struct err *e)
+{
+	struct undo_table *t = row->table;
+	bool trimmed = false;
+
+	undo_plan_cells(row);
+	for (uint32_t i = 0; row->verb == UNDO_UPDATE && i < t->width; i++) {
+		if (t->new[i].known && (t->columns[i].kind == UNDO_COLUMN_COMPUTED ||
+					value_eq(&t->old[i].value, &t->new[i].value))) {
+			t->new[i].known = false;
+			trimmed = true;
+		}
+	}
+	if (trimmed) {
+		row->new = undo_encode(&u->new, t, t->new);
+		if (undo_store(u, row, e))
+			return e->code;
+	}
+	return trimmed && !row->new.n ? undo_plan_remove(u->plan, row->id, e)
+				      : undo_add_claims(u, row, e);
+}
+
+/* A row that has replaced another with the same key must not go unless that one comes back. So the
+ * two become an update of every cell. */
+static int join_replaced(struct undo *u, struct undo_row *row, const struct undo_row *replaced,
+			 struct err *e)
+{
+	struct undo_table *t = row->table;
+
+	row->verb = UNDO_UPDATE;
+	row->old = replaced->old;
+	undo_plan_cells(row);
+	memset(t->written, 0, t->width * sizeof *t->written);
+	bool differs = false;
+	for (uint32_t i = 0; i < t->content.n; i++) {
+		uint32_t column = t->content.columns[i];
+		t->written[column] = (struct undo_cell){true, t->new[column].value};
+		differs |= !undo_cells_equal(&t->old[column], &t->new[column]);
+	}
+	row->new = undo_encode(&u->old, t, t->written);
+	if (undo_plan_remove(u->plan, replaced->id, e))
+		return e->code;
+	return differs ? undo_store(u, row, e) : undo_plan_remove(u->plan, row->id, e);
+}
+
+static int complete_inserted(struct undo *u, struct undo_row *row, struct err *e)
+{
+	struct undo_table *t = row->table;
+	struct undo_row other;
+
+	/* These are copies, since reading the other row invalidates this one. */
+	undo_plan_cells(row);
+	row->new = undo_encode(&u->new, t, t->new);
+	row->key = undo_key_encode(&t->identity, t->new, &u->key);
+	uint64_t hash = undo_key_hash(&t->primary, t->new);
+	int rc = undo_plan_take_claim(u->plan, UNDO_CLAIM_KEY, hash, &other, e);
+	if (rc == 1 && other.verb == UNDO_INSERT)
+		rc = join_replaced(u, row, &other, e);
+	else if (rc == 1)
+		rc = undo_plan_claim(u->plan, UNDO_CLAIM_KEY, hash, other.id, e);
+	undo_plan_cells(row);
+	return rc ? rc : undo_add_claims(u, row, e);
+}
+
+int undo_complete_original(struct undo *u, struct err *e)
+{
+	struct undo_row row = {0};
+	int rc = u->from_backup ? old_rows_read(u, e) : 0;
+
+	while (!rc && (rc = undo_plan_next(u->plan, UNDO_OPEN_STATES, &row, e)) == 1)
+		rc = row.verb == UNDO_DELETE ? 0 : complete_row(u, &row, e);
+	for (row.id = 0; !rc && (rc = undo_plan_next(u->plan, UNDO_OPEN_STATES, &row, e)) == 1;)
+		rc = row.verb == UNDO_DELETE ? complete_inserted(u, &row, e) : 0;
+	/* Undoing only a part of that would give rows the wrong parent, without any violation. */
+	if (!rc && (rc = undo_plan_find_passed_key(u->plan, &row, e)) == 1)
+		return err_set(
+			e, ERR_REFUSED,
+			"it has passed keys from one row of %s to another, and rows refer to "
+			"them; reverse that with an UPDATE, or use 'drover restore --before'",
+			row.table->name);
+	return rc;
+}

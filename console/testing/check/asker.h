@@ -1,0 +1,46 @@
+/* Somebody who uses the running cluster through one of its nodes: SQL requests that end soon after
+ * ^C, and results as one text that is easy to compare.
+ *
+ * After ^C (cli_interrupted) the result is ERR_REFUSED, and the request may still be under way: the
+ * asker can then only be freed.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_TESTING_CHECK_ASKER_H
+#define DROVER_CONSOLE_TESTING_CHECK_ASKER_H
+
+#include "common/client.h"
+#include "common/config/conf.h"
+
+#include <pthread.h>
+
+struct asker {
+	struct client *client;
+	struct caller *caller;
+	const struct conf_node *node; /* the one that it turns to first */
+	const char *namespace;	      /* borrowed; NULL: main */
+	uint32_t timeout_ms;	      /* for each request */
+	/* Private: */
+	pthread_mutex_t lock;
+	pthread_cond_t came_cond;
+	bool came;	 /* the answer */
+	struct buf body; /* the answer, encoded: the client's copy does not last */
+};
+
+/* nodes: all that are known, because the first one may name another as the leader. */
+int asker_new(struct asker **ret_asker, struct hub *hub, const struct conf_node *const *nodes,
+	      uint32_t n, uint32_t first, uint32_t timeout_ms, struct err *e);
+void asker_free(struct asker *a);
+
+int asker_write(struct asker *a, const char *sql, struct err *e);
+
+/* Reads the only value of a query's only row, as text; "" for NULL and for no row. node: the one
+ * that must answer itself. ERR_LIMIT: the text is too long. */
+int asker_read(struct asker *a, const struct conf_node *node, enum sql_level level, const char *sql,
+	       char *ret_text, size_t size, struct err *e);
+
+/* Sends a step of the asker's transaction (common/proto/sql.h). sql: NULL for COMMIT and ROLLBACK.
+ */
+int asker_step(struct asker *a, enum sql_step step, const char *sql, struct err *e);
+
+#endif

@@ -1,0 +1,429 @@
+#include "console/testing/check/txn_client.h"
+
+#include "console/client/libmariadb.h"
+#include "console/client/mysql_link.h"
+
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#define GROUP_ROWS 3
+#define WINDOW_GROUPS 3
+#define APPENDS_PER_MOVE 60
+#define PREDICATE_APPENDS_PER_MOVE 4
+#define LIST_MAX (WINDOW_GROUPS * APPENDS_PER_MOVE)
+#define STATEMENTS_MAX 4
+#define STEPS_MAX (STATEMENTS_MAX * (GROUP_ROWS + 1))
+#define RECONNECT_PERCENT 2
+#define ER_PARSE_ERROR 1064
+#define ER_UNKNOWN_OUTCOME 1105
+#define ER_LOCK_WAIT 1205
+#define ER_NO_QUORUM 1290
+#define ER_TIMEOUT 3024
+
+enum statement_kind { SELECT, UPSERT, INSERT_IF_EMPTY };
+
+struct statement {
+	enum statement_kind kind;
+	uint32_t first, end; /* its steps; those of a SELECT have consecutive keys */
+	char sql[200];
+};
+
+struct txn_client {
+	struct txn_workload *workload;
+	struct prng *random;
+	struct mysql_link link;
+	uint32_t number, next_node;
+	bool autocommit;     /* the generated transaction is one statement, without BEGIN */
+	uint32_t must_see;   /* if that is a read: an acknowledged value of its list, or 0 */
+	bool must_roll_back; /* through a proxy: the last transaction may still be open */
+	struct statement statements[STATEMENTS_MAX];
+	uint32_t statements_n;
+	struct history_micro steps[STEPS_MAX];
+	uint32_t steps_n;
+	struct history_value lists[STEPS_MAX][LIST_MAX];
+};
+
+const char *txn_client_kind_name(enum txn_kind kind)
+{
+	static const char *const names[] = {"append", "predicate", "autocommit"};
+
+	return names[kind];
+}
+
+int txn_client_new(struct txn_client **ret_client, struct txn_workload *w, uint32_t number,
+		   struct prng *random, struct err *e)
+{
+	int rc = maria_load(e);
+
+	if (rc)
+		return rc;
+	struct txn_client *c = calloc(1, sizeof *c);
+	if (!c)
+		return err_set(e, ERR_NOMEM, "no memory for a MySQL client");
+	c->workload = w;
+	c->random = random;
+	c->number = c->next_node = number;
+	*ret_client = c;
+	return 0;
+}
+
+void txn_client_free(struct txn_client *c)
+{
+	if (c)
+		mysql_link_close(&c->link);
+	free(c);
+}
+
+/* --- generating transactions --- */
+
+/* Adds the statement for the steps that were added since the previous one. */
+__attribute__((format(printf, 3, 4))) static void
+add_statement(struct txn_client *c, enum statement_kind kind, const char *fmt, ...)
+{
+	uint32_t first = c->statements_n ? c->statements[c->statements_n - 1].end : 0;
+	struct statement *s = &c->statements[c->statements_n++];
+	va_list ap;
+
+	*s = (struct statement){.kind = kind, .first = first, .end = c->steps_n};
+	va_start(ap, fmt);
+	vsnprintf(s->sql, sizeof s->sql, fmt, ap);
+	va_end(ap);
+}
+
+static void add_reads(struct txn_client *c, uint32_t key, uint32_t n, bool locking)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		enum history_read_mode plain = i ? HISTORY_CONTINUED : HISTORY_PLAIN;
+		c->steps[c->steps_n++] = (struct history_micro){
+			.key = history_int(key + i), .mode = locking ? HISTORY_LOCKING : plain};
+	}
+}
+
+/* Finds the rows through the secondary index or through the primary key. */
+static void select_group(struct txn_client *c, uint32_t group, const char *lock)
+{
+	uint32_t key = group * GROUP_ROWS;
+
+	add_reads(c, key, GROUP_ROWS, lock[0]);
+	if (prng_chance(c->random, 50))
+		add_statement(c, SELECT, "SELECT k, v FROM lists WHERE g = %u%s", group, lock);
+	else
+		add_statement(c, SELECT, "SELECT k, v FROM lists WHERE k BETWEEN %u AND %u%s", key,
+			      key + GROUP_ROWS - 1, lock);
+}
+
+static uint32_t window_start(const struct txn_workload *w, uint32_t appends)
+{
+	return appends / (w->kind == TXN_PREDICATE ? PREDICATE_APPENDS_PER_MOVE : APPENDS_PER_MOVE);
+}
+
+static uint32_t draw_key(struct txn_client *c, uint32_t appends)
+{
+	return window_start(c->workload, appends) * GROUP_ROWS +
+	       prng_below(c->random, WINDOW_GROUPS * GROUP_ROWS);
+}
+
+static void draw_read(struct txn_client *c)
+{
+	static const char *const locks[] = {" FOR UPDATE", " LOCK IN SHARE MODE"};
+	const char *lock = prng_chance(c->random, 20) ? locks[prng_below(c->random, 2)] : "";
+	uint32_t key = draw_key(c, atomic_load(&c->workload->appends));
+
+	if (c->workload->kind == TXN_PREDICATE) {
+		select_group(c, key / GROUP_ROWS, lock);
+		return;
+	}
+	add_reads(c, key, 1, lock[0]);
+	add_statement(c, SELECT, "SELECT k, v FROM lists WHERE k = %u%s", key, lock);
+}
+
+static void draw_append(struct txn_client *c)
+{
+	uint32_t value = atomic_fetch_add(&c->workload->appends, 1) + 1;
+	uint32_t key = draw_key(c, value), group = key / GROUP_ROWS;
+	bool if_empty = c->workload->kind == TXN_PREDICATE && prng_chance(c->random, 25);
+
+	/* If it inserts, it has made a locking read of an empty group. */
+	if (if_empty)
+		add_reads(c, group * GROUP_ROWS, GROUP_ROWS, true);
+	c->steps[c->steps_n++] = (struct history_micro){
+		.append = true, .key = history_int(key), .value = history_int(value)};
+	if (if_empty)
+		add_statement(c, INSERT_IF_EMPTY,
+			      "INSERT INTO lists SELECT %u, %u, '%u' FROM DUAL "
+			      "WHERE NOT EXISTS (SELECT 1 FROM lists WHERE g = %u)",
+			      key, group, value, group);
+	else
+		add_statement(c, UPSERT,
+			      "INSERT INTO lists VALUES (%u, %u, '%u') "
+			      "ON DUPLICATE KEY UPDATE v = CONCAT(v, ' %u')",
+			      key, group, value, value);
+}
+
+static struct history_call call_of(const struct txn_client *c)
+{
+	return (struct history_call){.op = HISTORY_TXN, .micros = c->steps, .micros_n = c->steps_n};
+}
+
+static bool is_session_reader(const struct txn_client *c)
+{
+	return c->workload->kind == TXN_AUTOCOMMIT && c->number >= TXN_WRITERS && c->number % 2;
+}
+
+static void draw_autocommit(struct txn_client *c, struct history_call *ret_call)
+{
+	uint64_t latest = atomic_load(&c->workload->acknowledged);
+	uint32_t key = (uint32_t)(latest >> 32);
+
+	if (c->number < TXN_WRITERS) {
+		draw_append(c);
+	} else {
+		c->must_see = (uint32_t)latest;
+		add_reads(c, key, 1, false);
+		add_statement(c, SELECT, "SELECT k, v FROM main.lists WHERE k = %u", key);
+	}
+	*ret_call = call_of(c);
+	ret_call->level = is_session_reader(c) ? HISTORY_SESSION : HISTORY_LINEARIZABLE;
+}
+
+void txn_client_draw(struct txn_client *c, struct history_call *ret_call)
+{
+	c->statements_n = c->steps_n = 0;
+	c->autocommit = c->workload->kind == TXN_AUTOCOMMIT;
+	if (c->autocommit) {
+		draw_autocommit(c, ret_call);
+		return;
+	}
+	for (uint32_t n = prng_between(c->random, 2, STATEMENTS_MAX); n > 0; n--) {
+		if (prng_chance(c->random, 35))
+			draw_append(c);
+		else
+			draw_read(c);
+	}
+	*ret_call = call_of(c);
+}
+
+bool txn_client_last(struct txn_client *c, uint32_t n, struct history_call *ret_call)
+{
+	uint32_t appends = atomic_load(&c->workload->appends);
+
+	if (n * STATEMENTS_MAX >= window_start(c->workload, appends) + WINDOW_GROUPS)
+		return false;
+	c->statements_n = c->steps_n = 0;
+	for (uint32_t i = 0; i < STATEMENTS_MAX; i++)
+		select_group(c, n * STATEMENTS_MAX + i, "");
+	*ret_call = call_of(c);
+	return true;
+}
+
+/* --- running them --- */
+
+static int run(struct txn_client *c, const char *sql, struct err *e)
+{
+	return mysql_run(&c->link, slice_str(sql), e);
+}
+
+/* `main` is in group 1. A session reader selects another database than the one that it reads, so
+ * that the proxy may serve it from another node than the writers. */
+static const char *database(const struct txn_client *c)
+{
+	if (c->workload->kind == TXN_AUTOCOMMIT && !is_session_reader(c))
+		return "main";
+	return c->workload->kind == TXN_PREDICATE ? "check_predicate" : "check_append";
+}
+
+static int connect_next(struct txn_client *c, struct err *e)
+{
+	static const char *const levels[] = {
+		[HISTORY_READ_COMMITTED] = "READ COMMITTED",
+		[HISTORY_REPEATABLE_READ] = "REPEATABLE READ",
+		[HISTORY_SERIALIZABLE] = "SERIALIZABLE",
+	};
+	const struct workload_options *o = c->workload->options;
+	char sql[100];
+	bool missing;
+	const struct connect_options node = {.address = o->mysql[c->next_node++ % o->mysql_n],
+					     .timeout_ms = o->timeout_ms};
+	int rc = mysql_link_open(&c->link, &node, database(c), &missing, e);
+
+	snprintf(sql, sizeof sql, "SET SESSION TRANSACTION ISOLATION LEVEL %s",
+		 levels[o->isolation]);
+	if (!rc)
+		rc = run(c, sql, e);
+	if (!rc)
+		rc = run(c, "SET innodb_snapshot_isolation = ON", e);
+	snprintf(sql, sizeof sql,
+		 "SET innodb_lock_wait_timeout = 2, drover_read_consistency = '%s'",
+		 is_session_reader(c) ? "session" : "linearizable");
+	if (!rc && o->proxy)
+		rc = run(c, sql, e);
+	if (rc)
+		mysql_link_close(&c->link);
+	return rc;
+}
+
+int txn_client_setup(struct txn_client *c, struct err *e)
+{
+	static const char table[] = "CREATE TABLE IF NOT EXISTS lists "
+				    "(k INT PRIMARY KEY, g INT NOT NULL, v TEXT NOT NULL, KEY (g))";
+	char sql[80];
+	int rc = connect_next(c, e);
+
+	snprintf(sql, sizeof sql, "CREATE DATABASE IF NOT EXISTS %s", database(c));
+	if (!rc)
+		rc = run(c, sql, e);
+	if (!rc)
+		rc = mysql_choose(&c->link, database(c), e);
+	if (!rc)
+		rc = run(c, table, e);
+	if (rc)
+		mysql_link_close(&c->link);
+	return rc;
+}
+
+/* Returns false if the row does not match the query, came before, or is not a list. */
+static bool take_list(struct txn_client *c, const struct statement *s, char **row)
+{
+	if (!row[0] || !row[1])
+		return false;
+	int64_t step = s->first + atoll(row[0]) - c->steps[s->first].key.i;
+	if (step < s->first || step >= s->end || c->steps[step].list)
+		return false;
+	struct history_micro *m = &c->steps[step];
+	char *at = row[1];
+	m->list = c->lists[step];
+	while (*at && m->list_n < LIST_MAX)
+		c->lists[step][m->list_n++] = history_int(strtoll(at, &at, 10));
+	return m->list_n > 0 && !*at;
+}
+
+/* ERR_EXISTS: a conditional insert did nothing, so the recorded steps must not commit. */
+static int run_statement(struct txn_client *c, const struct statement *s, struct err *e)
+{
+	unsigned long *lengths;
+	void *result;
+	char **row;
+	int rc = s->kind == SELECT ? 0 : run(c, s->sql, e);
+
+	if (rc || s->kind == UPSERT)
+		return rc;
+	rc = mysql_ask(&c->link, slice_str(s->kind == SELECT ? s->sql : "SELECT ROW_COUNT()"),
+		       &result, e);
+	if (rc)
+		return rc;
+	while (!rc && !(rc = mysql_next(&c->link, result, &row, &lengths, e)) && row) {
+		if (s->kind == INSERT_IF_EMPTY && (!row[0] || atoi(row[0]) != 1))
+			rc = err_set(e, ERR_EXISTS, "the group is not empty");
+		if (s->kind == SELECT && !take_list(c, s, row))
+			rc = err_set(e, ERR_PROTOCOL, "%s returned an impossible row", s->sql);
+	}
+	maria.free_result(result);
+	return rc;
+}
+
+/* Runs everything but COMMIT. */
+static int run_statements(struct txn_client *c, struct history *h, struct err *e)
+{
+	int rc = c->link.connection ? 0 : connect_next(c, e);
+
+	if (!rc && !c->autocommit)
+		rc = run(c, "BEGIN", e);
+	for (uint32_t i = 0; i < c->statements_n && !rc; i++) {
+		struct history_counts now;
+		history_counts(h, &now);
+		c->steps[c->statements[i].first].sent_after = now.events;
+		rc = run_statement(c, &c->statements[i], e);
+	}
+	return rc;
+}
+
+static int run_at_node(struct txn_client *c, struct history *h, struct err *e)
+{
+	int rc = run_statements(c, h, e);
+
+	if (rc && c->link.number == ER_PARSE_ERROR)
+		rc = e->code = ERR_UNSUPPORTED;
+	if (!rc) {
+		rc = run(c, "COMMIT", e);
+		if (rc && rc != ERR_CONFLICT)
+			rc = e->code = ERR_UNKNOWN_OUTCOME;
+	}
+	/* A failed transaction must end here: the next BEGIN would commit it. */
+	bool contention = rc == ERR_CONFLICT || rc == ERR_BUSY || rc == ERR_EXISTS;
+	bool ended = !rc || (contention && run(c, "ROLLBACK", NULL) == 0);
+	if (!ended || prng_chance(c->random, RECONNECT_PERCENT))
+		mysql_link_close(&c->link);
+	return rc;
+}
+
+/* Holds a proxy to the errors that it may return. */
+static int classify(struct txn_client *c, int rc, bool commits, struct err *e)
+{
+	unsigned number = c->link.number;
+
+	if (!rc || !number || rc == ERR_CONFLICT || number == ER_LOCK_WAIT ||
+	    number == ER_NO_QUORUM || number == ER_TIMEOUT)
+		return rc;
+	if (number == ER_UNKNOWN_OUTCOME)
+		return commits ? ERR_UNKNOWN_OUTCOME : rc;
+	e->code = ERR_UNSUPPORTED;
+	return err_wrap(e, "an unexpected error through the proxy, in the %s workload",
+			txn_client_kind_name(c->workload->kind));
+}
+
+/* A history has no level for a read that must see other clients' writes, but not what they have
+ * read. So that promise of the proxy is checked here. */
+static int run_autocommit(struct txn_client *c, struct history *h, struct err *e)
+{
+	const struct history_micro *m = &c->steps[0];
+	int rc = classify(c, run_statements(c, h, e), m->append, e);
+
+	if (!rc && m->append)
+		atomic_store(&c->workload->acknowledged, (uint64_t)(m->key.i << 32 | m->value.i));
+	if (rc || !c->must_see)
+		return rc;
+	for (size_t i = 0; i < m->list_n; i++) {
+		if (m->list[i].i == c->must_see)
+			return 0;
+	}
+	return err_set(e, ERR_PROTOCOL,
+		       "stale read: process %u missed the acknowledged value %u in %s", c->number,
+		       c->must_see, c->statements[0].sql);
+}
+
+static int roll_back(struct txn_client *c, struct err *e)
+{
+	int rc = classify(c, run(c, "ROLLBACK", e), false, e);
+
+	c->must_roll_back = rc != 0;
+	return rc;
+}
+
+static int run_at_proxy(struct txn_client *c, struct history *h, struct err *e)
+{
+	int rc = c->must_roll_back ? roll_back(c, e) : 0;
+
+	if (!rc)
+		rc = classify(c, run_statements(c, h, e), false, e);
+	if (!rc)
+		rc = classify(c, run(c, "COMMIT", e), true, e);
+	if (!rc || rc == ERR_PROTOCOL || rc == ERR_UNSUPPORTED) {
+		c->must_roll_back = rc != 0;
+		return rc;
+	}
+	return roll_back(c, e) == ERR_UNSUPPORTED ? ERR_UNSUPPORTED : rc;
+}
+
+int txn_client_run(struct txn_client *c, struct history *h, struct history_result *ret_result,
+		   struct err *e)
+{
+	c->link.number = 0;
+	int rc = c->autocommit		       ? run_autocommit(c, h, e)
+		 : c->workload->options->proxy ? run_at_proxy(c, h, e)
+					       : run_at_node(c, h, e);
+
+	if (!rc)
+		*ret_result = (struct history_result){.micros = c->steps, .micros_n = c->steps_n};
+	return rc;
+}

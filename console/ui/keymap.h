@@ -1,9 +1,0 @@
-/* Keys that work in every view. */
-#ifndef DROVER_CONSOLE_UI_KEYMAP_H
-#define DROVER_CONSOLE_UI_KEYMAP_H
-
-#include "console/ui/drawing/key.h"
-
-extern const struct key keymap[]; /* ends with code 0 */
-
-#endif
