@@ -115,10 +115,10 @@ COMMON_SRC := $(call below,common,*.c)
 AGENT_SRC := $(filter-out agent/main.c,$(call below,agent,*.c))
 MOUNT_SRC := $(wildcard console/fs/mount/*.c)
 CONSOLE_SRC := $(filter-out console/main.c $(MOUNT_SRC),$(call below,console,*.c))
-UNIT_SRC := $(wildcard tests/unit/test_*.c)
-TESTLIB_SRC := $(filter-out $(UNIT_SRC) tests/unit/alloc_failure.c,$(wildcard tests/unit/*.c))
+UNIT_SRC := $(wildcard tests/unit/*/test_*.c)
+TESTLIB_SRC := $(filter-out tests/unit/kits/alloc_failure.c,$(wildcard tests/unit/kits/*.c))
 DQLITE_SRC := tests/bench/dqlite_load.c
-PROG_SRC := $(filter-out $(DQLITE_SRC),$(wildcard tests/e2e/*.c tests/bench/*.c))
+PROG_SRC := $(filter-out $(DQLITE_SRC) tests/e2e/agents/%,$(wildcard tests/e2e/*.c tests/e2e/*/*.c tests/bench/*.c))
 SIM_SRC := $(wildcard tests/sim/*.c)
 TORTURE_SRC := $(wildcard tests/torture/*.c)
 FUZZ_SRC := $(wildcard tests/fuzz/fuzz_*.c)
@@ -132,12 +132,14 @@ COMMON_LIB := $(B)/libcommon.a
 AGENT_LIB := $(B)/libagent.a
 CONSOLE_LIB := $(B)/libconsole.a
 LIBS := $(CONSOLE_LIB) $(AGENT_LIB) $(COMMON_LIB)
-UNIT_BIN := $(patsubst tests/unit/%.c,$(B)/unit/%,$(UNIT_SRC))
+# tests/KIND/SUBJECT/NAME.c becomes $(B)/KIND/NAME.
+program = $(foreach s,$(1),$(B)/$(word 2,$(subst /, ,$(s)))/$(basename $(notdir $(s))))
+UNIT_BIN := $(call program,$(UNIT_SRC))
 # The unit tests that include a header of the console, directly or through one of the tests' own. The others are
 # built without the console.
-CONSOLE_KITS := $(shell grep -sl '"console/' tests/unit/*.h)
-CONSOLE_UNITS := $(basename $(notdir $(shell grep -slF -e '"console/' $(CONSOLE_KITS:%=-e %) tests/unit/test_*.c)))
-PROG_BIN := $(patsubst tests/%.c,$(B)/%,$(PROG_SRC))
+CONSOLE_KITS := $(shell grep -sl '"console/' tests/unit/kits/*.h)
+CONSOLE_UNITS := $(basename $(notdir $(shell grep -slF -e '"console/' $(CONSOLE_KITS:%=-e %) tests/unit/*/test_*.c)))
+PROG_BIN := $(call program,$(PROG_SRC))
 FUZZ_BIN := $(patsubst tests/%.c,$(B)/%,$(FUZZ_SRC))
 SIM_BIN := $(B)/sim/sim
 TORTURE_BIN := $(B)/torture/torture
@@ -228,7 +230,7 @@ build/wordpress:
 	@ln -sfr $(CLIENTS)/wp-config.php $@.new/usr/share/wordpress/wp-config.php
 	@mv $@.new $@
 
-# The applications of tests/e2e/applications.t. Remove one's directory to unpack it again.
+# The applications of tests/e2e/applications/applications.t. Remove one's directory to unpack it again.
 .PHONY: applications
 applications: $(patsubst tests/e2e/applications/scripts/%.py,build/applications/%, \
 	$(wildcard tests/e2e/applications/scripts/*.py))
@@ -269,7 +271,7 @@ endif
 $(call obj,$(UNIT_SRC)): private OPT += -O0 -U_FORTIFY_SOURCE -Wno-format-truncation -Wno-format-overflow
 
 # mariadb_rpl.h includes other headers from there.
-$(B)/obj/tests/unit/test_client_abi.o: private ALL_CFLAGS += -isystem /usr/include/mariadb
+$(B)/obj/tests/unit/testing/test_client_abi.o: private ALL_CFLAGS += -isystem /usr/include/mariadb
 
 # They hold the text of other files.
 $(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/cluster/control/boot.sh
@@ -304,7 +306,7 @@ $(B)/drover-mount: $(call obj,$(MOUNT_SRC)) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_MOUNT)
 
-# So that unit tests can let memory run out: tests/unit/alloc_failure.h.
+# So that unit tests can let memory run out: tests/unit/kits/alloc_failure.h.
 WRAP_ALLOC := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=reallocarray
 
 # An archive, so that a test gets only those of the tests' common parts that it asks for.
@@ -317,7 +319,9 @@ $(TEST_LIB): $(call obj,$(TESTLIB_SRC))
 # Where there is gold, it links the 300 test programs, in a third of the time. It warns about clang's sanitizers.
 FAST_LINKER := $(if $(FUZZ),,$(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold))
 
-$(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TEST_LIB) $(AGENT_LIB) $(COMMON_LIB)
+$(foreach s,$(UNIT_SRC) $(PROG_SRC) $(DQLITE_SRC),$(eval $(call program,$(s)): $(call obj,$(s))))
+
+$(UNIT_BIN): $(call obj,tests/unit/kits/alloc_failure.c) $(TEST_LIB) $(AGENT_LIB) $(COMMON_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(FAST_LINKER) $(ALL_LDFLAGS) $(WRAP_ALLOC) -o $@ $(filter %.o,$^) \
@@ -330,13 +334,13 @@ ETCD_BIN := $(B)/bench/etcd_load
 PEER_BIN := $(if $(wildcard /usr/include/dqlite.h),$(DQLITE_BIN)) \
 	$(if $(wildcard /usr/share/gocode/src/go.etcd.io/etcd/clientv3),$(ETCD_BIN))
 
-$(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
+$(PROG_BIN) $(DQLITE_BIN): $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(FAST_LINKER) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
 		$(ALL_LDLIBS) $(LDLIBS_CONSOLE)
-$(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/figure.o
-$(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/model_kit.o
+$(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/kits/figure.o
+$(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/kits/model_kit.o
 $(B)/e2e/connector_c $(B)/bench/bench_tables $(B)/bench/bench_online: ALL_LDLIBS += -lmariadb
 $(addprefix $(B)/bench/bench_,placement unlock bulk lag conflicts undo): ALL_LDLIBS += -lmariadb
 $(DQLITE_BIN): ALL_LDLIBS += -ldqlite
@@ -368,7 +372,7 @@ $(SIM_LIB): $(patsubst %.c,$(B)/simobj/%.o,$(MARKED_SRC)) $(call obj,$(filter-ou
 # Simulated processes' memory is known, so that a crash can free it (tests/sim/agent_memory.h).
 SIM_WRAP := $(WRAP_ALLOC) -Wl,--wrap=free,--wrap=strdup,--wrap=pthread_mutex_lock,--wrap=pthread_mutex_unlock \
 	-Wl,--wrap=ZSTD_createCCtx,--wrap=ZSTD_freeCCtx
-$(SIM_BIN): $(patsubst %.c,$(B)/simobj/%.o,$(SIM_SRC) tests/unit/disk_faulty.c tests/unit/disk_names.c) $(SIM_LIB)
+$(SIM_BIN): $(patsubst %.c,$(B)/simobj/%.o,$(SIM_SRC) tests/unit/kits/disk_faulty.c tests/unit/kits/disk_names.c) $(SIM_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) $(SIM_WRAP) -o $@ $^ $(ALL_LDLIBS) $(LDLIBS_CONSOLE)
@@ -484,11 +488,11 @@ torture: deps
 	@$(TORTURE_BIN) --rounds $(ROUNDS) $(if $(SEED),--seed $(SEED))
 
 # Branches of agent/raft and agent/wal that unit tests and simulator take: scripts/coverage.
-COV_TESTS := $(foreach d,$(COUNTED),$(filter tests/unit/test_$(notdir $(d))%,$(UNIT_SRC)))
+COV_TESTS := $(foreach d,$(COUNTED),$(wildcard tests/unit/*/test_$(notdir $(d))*.c))
 coverage: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory COV=1 coverage-run
 
-coverage-run: $(patsubst tests/unit/%.c,$(B)/unit/%,$(COV_TESTS)) $(SIM_BIN)
+coverage-run: $(call program,$(COV_TESTS)) $(SIM_BIN)
 	@B=$(B) scripts/coverage $(COUNTED)
 
 # Memory that is used wrongly or never given back: scripts/valgrind.
@@ -534,12 +538,14 @@ bench: deps
 	-@$(MAKE) -s build/minio/bin/minio
 	@B=$(B) scripts/bench $(BENCH)
 
-ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)
+ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/*/*.c tests/unit/*/*.[ch])
 SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh $(call below,console,*.sh) \
-	tests/e2e/applications/* tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/fuzz/*.t tests/portable/*.t .ci/run)
+	tests/e2e/applications/* tests/e2e/*/*.t tests/e2e/*.sh tests/e2e/*/*.sh \
+	tests/bench/*.sh tests/sim/*.t tests/fuzz/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
-CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c tests/e2e/agents/*.c))
+CPPCHECK_TESTS = $(filter-out $(addprefix %/,$(notdir $(shell git ls-tree -r --name-only 687728aa tests))), \
+	$(filter tests/%.c,$(ALL_C)))
 
 CHANGED_C = $(filter-out $(UNCHANGED),$(ALL_C))
 
@@ -556,7 +562,7 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,FORMAT)
 	$(Q)$(if $(CHANGED_C),clang-format --dry-run -Werror $(CHANGED_C))
 	$(call say,SHELLCHECK)
-	$(Q)echo $(filter-out $(UNCHANGED),$(SHELL_SCRIPTS)) | xargs -r shellcheck -x
+	$(Q)echo $(sort $(filter-out $(UNCHANGED),$(SHELL_SCRIPTS))) | xargs -r shellcheck -x
 	$(call say,PERLCRITIC)
 	$(Q)perlcritic --quiet scripts/check scripts/check_modules scripts/lint_e2e scripts/long scripts/manual tests/runner
 	$(call say,FLAKE8)
@@ -577,7 +583,7 @@ lint-rest: all build/lint/package-lock.json
 	$(Q)B=$(B) scripts/check_docs
 
 # Without libFuzzer, a fuzz target only runs the inputs that it is given.
-FUZZ_KIT := tests/fuzz/scratch_store.c tests/unit/binlog_kit.c $(if $(FUZZ),,tests/fuzz/replay.c)
+FUZZ_KIT := tests/fuzz/scratch_store.c tests/unit/kits/binlog_kit.c $(if $(FUZZ),,tests/fuzz/replay.c)
 fuzz-targets: $(FUZZ_BIN)
 $(FUZZ_BIN): $(B)/%: $(B)/obj/tests/%.o $(call obj,$(FUZZ_KIT)) $(LIBS)
 	@mkdir -p $(@D)

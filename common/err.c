@@ -14,7 +14,8 @@ static const struct {
 #undef X
 };
 
-/* A build with DROVER_SCRAMBLE shows that nothing depends on messages: tests/e2e/scrambled.t. */
+/* A build with DROVER_SCRAMBLE shows that nothing depends on messages: tests/e2e/mysql/scrambled.t.
+ */
 static void format(struct err *e, const char *fmt, va_list ap)
 {
 	vsnprintf(e->text, sizeof e->text, fmt, ap);

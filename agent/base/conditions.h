@@ -2,7 +2,8 @@
  * node cannot report about itself.
  *
  * Status, /health and the metrics take names and grades from it, and the webhook (agent/alerts)
- * everything. tests/unit/test_conditions.c checks the Prometheus rules and the manual against it.
+ * everything. tests/unit/mysql/test_conditions.c checks the Prometheus rules and the manual against
+ * it.
  *
  * Threads: constant.
  */

@@ -7,8 +7,8 @@
  *   - it names no table besides those of its own FROM, and these are neither views nor SQLite's;
  *   - its conditions give the same result when they are evaluated again;
  *   - it is planned for the cache. Otherwise the store takes the literals out of its text.
- * Triggers and cascades that SQLite runs are not described. tests/e2e/descriptors.t compares the
- * descriptions with what the store derives from the text.
+ * Triggers and cascades that SQLite runs are not described. tests/e2e/mysql/descriptors.t compares
+ * the descriptions with what the store derives from the text.
  *
  * Threads: pure.
  */

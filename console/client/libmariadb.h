@@ -1,6 +1,6 @@
 /* The part of the ABI of MariaDB's client library that is used to reach MySQL and MariaDB
- * (mariadb/mysql.h), loaded when it is first needed (library.h). tests/unit/test_client_abi.c
- * compares it with the real header. */
+ * (mariadb/mysql.h), loaded when it is first needed (library.h).
+ * tests/unit/testing/test_client_abi.c compares it with the real header. */
 #ifndef DROVER_CONSOLE_CLIENT_LIBMARIADB_H
 #define DROVER_CONSOLE_CLIENT_LIBMARIADB_H
 

@@ -7,7 +7,7 @@
 #include "console/cluster/control/cleanup.h"
 #include "console/cluster/testbed.h"
 #include "console/cluster/control/control.h"
-#include "tests/unit/figure.h"
+#include "tests/unit/kits/figure.h"
 #include "console/testing/stress/load.h"
 #include "console/cli/cli.h"
 

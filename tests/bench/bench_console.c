@@ -3,7 +3,7 @@
 #include "tests/bench/bench.h"
 
 #include "console/watch/model/recording.h"
-#include "tests/unit/model_kit.h"
+#include "tests/unit/kits/model_kit.h"
 #include "console/cli/cli.h"
 
 #include <pty.h>

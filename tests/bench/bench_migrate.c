@@ -5,7 +5,7 @@
 #define LAG "from a heartbeat's commit until the leader returns it, under sysbench write_only"
 #define CUTOVER "from the end of that load, which follows a --verify, to the cluster's first write"
 #define MEMORY "peak resident memory of --follow --verify, with a cluster of one node"
-#define KILLS "tests/e2e/migrate_kills.t, in both directions"
+#define KILLS "tests/e2e/migrate/migrate_kills.t, in both directions"
 
 /* clang-format off */
 #define ROW(n, w, u, m, ...) {.name = "migrate_" n, .what = w, .unit = u, .method = m, __VA_ARGS__}

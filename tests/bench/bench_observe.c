@@ -3,7 +3,7 @@
 #include "agent/request/base/status_history.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/sysbench.h"
-#include "tests/unit/model_kit.h"
+#include "tests/unit/kits/model_kit.h"
 
 #include <malloc.h>
 

@@ -7,10 +7,10 @@
 set -u
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../e2e/lib.sh"
-# shellcheck source=tests/e2e/s3.sh
-. "$ROOT/tests/e2e/s3.sh"
-# shellcheck source=tests/e2e/mounts.sh
-. "$ROOT/tests/e2e/mounts.sh"
+# shellcheck source=tests/e2e/backup/s3.sh
+. "$ROOT/tests/e2e/backup/s3.sh"
+# shellcheck source=tests/e2e/fs/mounts.sh
+. "$ROOT/tests/e2e/fs/mounts.sh"
 SEGMENT_MB=64 STATISTICS=yes # the defaults
 
 figure() { echo "figure: $1 $(perl -e "print(($2))")"; } # NAME EXPRESSION

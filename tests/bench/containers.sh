@@ -4,8 +4,8 @@
 set -u
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../e2e/lib.sh"
-# shellcheck source=tests/e2e/containers.sh
-. "$(dirname "$0")/../e2e/containers.sh"
+# shellcheck source=tests/e2e/hosts/containers.sh
+. "$(dirname "$0")/../e2e/hosts/containers.sh"
 
 # The programs and the libraries that they load, but for those of C itself. (The tests' own base image
 # has these libraries already.)

@@ -6,13 +6,13 @@ set -u
 SERVER=mariadb
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../e2e/lib.sh"
-# shellcheck source=tests/e2e/migrate.sh
-. "$(dirname "$0")/../e2e/migrate.sh"
+# shellcheck source=tests/e2e/migrate/migrate.sh
+. "$(dirname "$0")/../e2e/migrate/migrate.sh"
 SEGMENT_MB=64 STATISTICS=yes # the defaults
 part=$1 runs=$2 seconds=$3
 
 if [ "$part" = migrate_kills ]; then
-	THOROUGH=1 "$ROOT/tests/e2e/migrate_kills.t" >"$WORK/log" || said=$(<"$WORK/log") give_up 'the test passes'
+	THOROUGH=1 "$ROOT/tests/e2e/migrate/migrate_kills.t" >"$WORK/log" || said=$(<"$WORK/log") give_up 'the test passes'
 	awk '/rows are wrong/ { wrong += $4 } / killing / { kills++ }
 		END { print "figure: migrate_kills", wrong; print "figure: migrate_kills_count", kills }' "$WORK/log"
 	exit
@@ -38,7 +38,7 @@ done
 
 measure() { # FUNCTION of migrate.py; sets the array `got` to its results
 	start_mysql_cluster $nodes
-	PYTHONPATH=$ROOT/tests/e2e/migration exits_with 0 /usr/bin/python3 -B "$ROOT/tests/bench/migrate.py" \
+	PYTHONPATH=$ROOT/tests/e2e/migrate/migration exits_with 0 /usr/bin/python3 -B "$ROOT/tests/bench/migrate.py" \
 		"$DROVER" "$C/cluster.ini" "$base" "$SERVER_DIR" "$rows" "$seconds" "$1" ||
 		said=$err give_up "$1 is measured"
 	read -ra got <<<"$out"

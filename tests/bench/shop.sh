@@ -6,8 +6,8 @@
 set -u
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../e2e/lib.sh"
-# shellcheck source=tests/e2e/load_servers.sh
-. "$(dirname "$0")/../e2e/load_servers.sh"
+# shellcheck source=tests/e2e/testing/load_servers.sh
+. "$(dirname "$0")/../e2e/testing/load_servers.sh"
 SEGMENT_MB=64 # the default
 
 start_beside_mariadb --nodes 1 "${@:2}"

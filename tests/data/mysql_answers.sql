@@ -1,4 +1,4 @@
--- Statements whose answers at a drover cluster and at MariaDB 10.11 are the same: tests/e2e/mysql_answers.t
+-- Statements whose answers at a drover cluster and at MariaDB 10.11 are the same: tests/e2e/mysql/mysql_answers.t
 SET NAMES utf8mb4 COLLATE utf8mb4_bin;
 SET time_zone = '+00:00';
 SET sql_mode = 'PIPES_AS_CONCAT,NO_ENGINE_SUBSTITUTION,STRICT_TRANS_TABLES';

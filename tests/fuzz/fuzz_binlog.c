@@ -1,5 +1,5 @@
 /* Any bytes as a binary log. It is either decoded or refused. */
-#include "tests/unit/binlog_kit.h"
+#include "tests/unit/kits/binlog_kit.h"
 #include "tests/fuzz/target.h"
 
 #include <stdlib.h>

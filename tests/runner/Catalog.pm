@@ -42,7 +42,7 @@ sub expand {
 
 sub describe {
 	my ($source) = @_;
-	my ($kind, $name) = $source =~ m{^tests/(\w+)/(.+)\.[ct]$};
+	my ($kind, $name) = $source =~ m{^tests/(\w+)/(?:\w+/)?(.+)\.[ct]$};
 	my $command = $kind eq 'unit' ? "$build/unit/$name" : $source;
 	my @needs = ('always', map { m{^(?:#| \*) Needs: (.*?)(?: \*/)?$} ? split ' ', $1 : () } lines_of($source));
 	push @needs, "make:$command" if $kind eq 'unit';
@@ -69,6 +69,15 @@ sub is_in {
 	return $test->{kind} eq $selection || $test->{name} eq $selection;
 }
 
+# Logs and programs are named after their tests, whatever their subjects.
+sub check_names {
+	my %sources;
+	for my $test (@_) {
+		my $first = $sources{"$test->{kind}/$test->{name}"} //= $test->{source};
+		die "$first and $test->{source} have the same name\n" if $first ne $test->{source};
+	}
+}
+
 sub check_quick_list {
 	my %by_name = map { $_->{name} => $_ } @_;
 	for my $name (sort keys %quick) {
@@ -81,7 +90,9 @@ sub check_quick_list {
 # The tests that any of the selections names.
 sub select_tests {
 	my @selections = map { s{.*/}{}r =~ s/\.[ct]$//r } @_;
-	my @all = map { describe($_) } glob 'tests/e2e/*.t tests/fuzz/*.t tests/sim/*.t tests/unit/test_*.c';
+	my @all = sort { $a->{kind} cmp $b->{kind} || $a->{name} cmp $b->{name} }
+		map { describe($_) } glob 'tests/e2e/{,*/}*.t tests/{fuzz,sim}/*.t tests/unit/{,*/}test_*.c';
+	check_names(@all);
 	check_quick_list(@all);
 	for my $selection (@selections) {
 		next if $selection eq 'changed' || grep { is_in($_, $selection) } @all;

@@ -18,7 +18,7 @@
 #include "tests/sim/agent_memory.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/vfs_faulty.h"
-#include "tests/unit/disk_faulty.h"
+#include "tests/unit/kits/disk_faulty.h"
 
 #include <setjmp.h>
 

@@ -23,7 +23,7 @@
 #include "console/testing/stress/load.h"
 #include "tests/torture/files.h"
 #include "tests/torture/restless.h"
-#include "tests/unit/seed.h"
+#include "tests/unit/kits/seed.h"
 #include "console/cli/cli.h"
 
 #include <inttypes.h>

@@ -246,7 +246,7 @@ const struct term *first_where(struct emit *m, struct scope *scope, const struct
 }
 
 /* Equal strings come as the key has them, as in MySQL. FOR UPDATE asks again for the rowids, and
- * keeps what ORDER BY may name only beside a LIMIT (agent/store/transaction/locking.c). */
+ * keeps what ORDER BY may name only beside a LIMIT. */
 const struct term *first_order_end(struct emit *m, const struct first *f)
 {
 	if (!f->key.table || !f->limit || f->more)

@@ -1,4 +1,4 @@
-# What the 0.2.0 test clusters hold, for tests/data/0.2.0/make and tests/e2e/released_0.2.t.
+# What the 0.2.0 test clusters hold, for tests/data/0.2.0/make and tests/e2e/releases/released_0.2.t.
 # The caller defines `d` (drover, on that cluster) and `base` (its first port).
 #
 # shellcheck shell=bash disable=SC2154,SC2034

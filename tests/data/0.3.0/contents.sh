@@ -1,4 +1,4 @@
-# What the 0.3.0 test cluster holds, for tests/data/0.3.0/make and tests/e2e/released_0.3.t.
+# What the 0.3.0 test cluster holds, for tests/data/0.3.0/make and tests/e2e/releases/released_0.3.t.
 #
 # shellcheck shell=bash disable=SC2154,SC2034
 DATA=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

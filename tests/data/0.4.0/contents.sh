@@ -1,4 +1,4 @@
-# What the 0.4.0 test cluster holds, for tests/data/0.4.0/make and tests/e2e/released_0.4.t. Source it after
+# What the 0.4.0 test cluster holds, for tests/data/0.4.0/make and tests/e2e/releases/released_0.4.t. Source it after
 # tests/e2e/lib.sh.
 #
 # The cluster has stored the port of its webhook, and the host name and directory of its import's source. The
@@ -9,8 +9,8 @@ unshare_test --net --uts --mount
 DATA=$ROOT/tests/data/0.4.0
 # shellcheck source=tests/data/cluster.sh
 . "$DATA/../cluster.sh"
-# shellcheck source=tests/e2e/migrate.sh
-. "$ROOT/tests/e2e/migrate.sh"
+# shellcheck source=tests/e2e/migrate/migrate.sh
+. "$ROOT/tests/e2e/migrate/migrate.sh"
 WEBHOOK_PORT=$((MADE_AT + 30))
 # The source runs this after the import, so it is in the binary log after the bookmark.
 AFTER_IMPORT="UPDATE crm.contacts SET name = 'Renée' WHERE id = 2; INSERT INTO crm.contacts (name) VALUES ('Cy')"

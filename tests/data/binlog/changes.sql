@@ -1,5 +1,5 @@
 -- The rows that this selects are those that the log must yield as new rows.
--- tests/unit/binlog_kit.c describes the table.
+-- tests/unit/kits/binlog_kit.c describes the table.
 SET sql_mode = '', time_zone = '+00:00';
 CREATE TABLE t(i MEDIUMINT, u BIGINT UNSIGNED, d DECIMAL(21,10), r DOUBLE, b BIT(9), y YEAR, dd DATE, t TIME(3),
 	dt DATETIME(6), ts TIMESTAMP NULL, e ENUM('a''b','c'), s SET('x','y','z'), c CHAR(70), l VARCHAR(9) CHARSET latin1,

@@ -1,4 +1,4 @@
--- A database that a dump has to bring whole from MariaDB to drover and back: tests/e2e/mysql_show.t
+-- A database that a dump has to bring whole from MariaDB to drover and back: tests/e2e/mysql/mysql_show.t
 CREATE DATABASE dumped CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci;
 USE dumped;
 CREATE TABLE types (

@@ -1,6 +1,6 @@
-/* Linked into droverd-checked, for tests/e2e/descriptors.t. Before the writer runs a statement,
- * this computes its footprint twice: from the planner's descriptor, and from its text and bytecode.
- * It runs both finders, and logs one line with the verdict. */
+/* Linked into droverd-checked, for tests/e2e/mysql/descriptors.t. Before the writer runs a
+ * statement, this computes its footprint twice: from the planner's descriptor, and from its text
+ * and bytecode. It runs both finders, and logs one line with the verdict. */
 #include "agent/store/footprint/footprint.h"
 #include "agent/store/transaction/claims.h"
 #include "common/sql_token.h"

@@ -1,5 +1,6 @@
-/* Linked into droverd-counting, for tests/e2e/compilations.t. Logs one line for each statement that
- * SQLite compiles, also when it does so by itself because the statement has expired. */
+/* Linked into droverd-counting, for tests/e2e/mysql/compilations.t. Logs one line for each
+ * statement that SQLite compiles, also when it does so by itself because the statement has expired.
+ */
 #include <sqlite3.h>
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-"""Random damage to one node at a time, under load (tests/e2e/damage_storm.t).
+"""Random damage to one node at a time, under load (tests/e2e/disks/damage_storm.t).
 
 Each row's value is a hash of its previous one, so a wrong row that a write has read would stay wrong.
 """

@@ -1,4 +1,4 @@
-"""Autocommit writes while the leader's disk fails (tests/e2e/disk_hang.t)."""
+"""Autocommit writes while the leader's disk fails (tests/e2e/disks/disk_hang.t)."""
 import contextlib
 import itertools
 import json

@@ -1,4 +1,4 @@
-"""Writes that are repeated while the table of clients is full (tests/e2e/forgotten_writes.t).
+"""Writes that are repeated while the table of clients is full (tests/e2e/replication/forgotten_writes.t).
 
 Sessions are on n1, but write to a database that n2 leads, as in proxy_repeats.py. The fence repeats the write
 of a proxy's session, and n1 itself that of a direct one.

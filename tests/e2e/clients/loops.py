@@ -1,4 +1,4 @@
-"""What the sessions of a node share across its eight event loops (tests/e2e/mysql_loops.t).
+"""What the sessions of a node share across its eight event loops (tests/e2e/mysql/mysql_loops.t).
 
 A new connection goes to the loop with the fewest, so the first eight are all on different loops.
 """

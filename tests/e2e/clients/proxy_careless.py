@@ -1,4 +1,4 @@
-"""careless.py while nodes are killed, frozen and cut off (tests/e2e/proxy_careless.t)."""
+"""careless.py while nodes are killed, frozen and cut off (tests/e2e/proxy/proxy_careless.t)."""
 import functools
 import itertools
 import os

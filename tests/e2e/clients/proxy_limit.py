@@ -1,4 +1,4 @@
-"""Proxies leave an administrator some of a node's 16 connections (tests/e2e/proxy_tls.t)."""
+"""Proxies leave an administrator some of a node's 16 connections (tests/e2e/proxy/proxy_tls.t)."""
 from cluster import check, eventually
 from packets import Client, error_of
 from proxied import Proxy, create_accounts, direct, outcome

@@ -1,4 +1,4 @@
-"""Commands that are in flight when a session leaves its node (tests/e2e/proxy_repeats.t).
+"""Commands that are in flight when a session leaves its node (tests/e2e/proxy/proxy_repeats.t).
 
 Sessions stay on n1, which leads their database, but write to databases that n2 leads. Cutting one direction
 between the two then loses either the requests or only the responses. The oracle is the same command in a twin

@@ -1,4 +1,4 @@
-"""Open transactions whose node or leader fails (tests/e2e/proxy_replay.t).
+"""Open transactions whose node or leader fails (tests/e2e/proxy/proxy_replay.t).
 
 Each part prepares a transaction on n1, and checks it after the yield, when the fault has happened. What a
 client was told before the fault must be what another connection finds after the COMMIT.

@@ -1,4 +1,4 @@
-"""What a session keeps and loses when its node dies or stops (tests/e2e/proxy_sessions.t)."""
+"""What a session keeps and loses when its node dies or stops (tests/e2e/proxy/proxy_sessions.t)."""
 import hashlib
 import itertools
 import signal

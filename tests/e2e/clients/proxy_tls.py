@@ -1,4 +1,4 @@
-"""Who is offered TLS by a proxy, and what then works (tests/e2e/proxy_tls.t)."""
+"""Who is offered TLS by a proxy, and what then works (tests/e2e/proxy/proxy_tls.t)."""
 import hashlib
 import re
 import shutil

@@ -1,4 +1,4 @@
-"""A reload of the proxy closes no connection (tests/e2e/proxy_reload.t)."""
+"""A reload of the proxy closes no connection (tests/e2e/proxy/proxy_reload.t)."""
 import atexit
 import itertools
 import os

@@ -1,4 +1,4 @@
-"""Isolation and repair of damaged databases on three voters (tests/e2e/repair.t)."""
+"""Isolation and repair of damaged databases on three voters (tests/e2e/disks/repair.t)."""
 import contextlib
 import json
 import time

@@ -1,4 +1,4 @@
-"""The leader has lost a write, so its next one does not fit the right copies (tests/e2e/repair.t).
+"""The leader has lost a write, so its next one does not fit the right copies (tests/e2e/disks/repair.t).
 
 It needs a cluster that has never had damage. Otherwise a node may start a comparison at any time, which
 finds the lost write first.

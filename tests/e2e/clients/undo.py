@@ -1,4 +1,4 @@
-"""The checks of tests/e2e/undo.t."""
+"""The checks of tests/e2e/data/undo.t."""
 import concurrent.futures
 import json
 import os

@@ -1,5 +1,6 @@
 /* The part of libpq's ABI that is used to reach PostgreSQL (postgresql/libpq-fe.h), loaded when it
- * is first needed (library.h). tests/unit/test_client_abi.c compares it with the real header. */
+ * is first needed (library.h). tests/unit/testing/test_client_abi.c compares it with the real
+ * header. */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_DRIVERS_POSTGRESQL_LIBPQ_H
 #define DROVER_CONSOLE_TESTING_LOAD_DRIVERS_POSTGRESQL_LIBPQ_H
 

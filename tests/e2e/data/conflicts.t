@@ -1,0 +1,18 @@
+#!/bin/bash
+# Conflicts of offline writes in numbers: listing, paging and discarding them, and retries with corrected values.
+# Needs: pymysql
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/e2e/python.sh
+. "$(dirname "$0")/../python.sh"
+
+SEGMENT_MB=4
+make_cluster c --nodes 1 --replicas 1
+must start all
+for node in 1 2; do
+	wait_for 60 log_has "$node" 'feature level [4-9]'
+done
+
+python_checks conflicts.py
+verify_ok "both nodes have the same rows"
+finish
