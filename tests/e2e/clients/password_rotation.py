@@ -1,4 +1,4 @@
-"""RETAIN CURRENT PASSWORD and DISCARD OLD PASSWORD, as in MySQL 8 (tests/e2e/security/password_rotation.t)."""
+"""RETAIN CURRENT PASSWORD and DISCARD OLD PASSWORD, as in MySQL (tests/e2e/security/password_rotation.t)."""
 import hashlib
 import itertools
 import json

@@ -1,4 +1,4 @@
-"""TLS and CLIENT_DEPRECATE_EOF through proxies, while 0.4.0 is upgraded (tests/e2e/proxy/proxy_formats_0.4.t)."""
+"""TLS and CLIENT_DEPRECATE_EOF through proxies, as 0.4.0 upgrades (tests/e2e/proxy/proxy_formats_0.4.t)."""
 import sys
 
 from cluster import check, eventually

@@ -1,4 +1,4 @@
-"""What the proxy's clients see while the cluster has no quorum, or no node (tests/e2e/proxy/proxy_sessions.t)."""
+"""What the proxy's clients see without a quorum, or without any node (tests/e2e/proxy/proxy_sessions.t)."""
 from cluster import check, eventually
 from proxied import Proxy, cluster, create_accounts, direct, lead, outcome, settled
 

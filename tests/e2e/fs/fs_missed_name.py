@@ -1,4 +1,4 @@
-"""A thread that creates files without pause may miss a new name, but must still get the right error from open.
+"""A thread that creates files without pause may miss a new name, but must get the right error from open.
 
 usage: fs_missed_name.py MOUNT OTHER_MOUNT NODE_PID...
 
