@@ -256,6 +256,8 @@ int groups_read_log(struct service *svc, struct chunk_cluster *cluster, uint32_t
 	buf_init(&page, SQL_ANSWER_BYTES_MAX);
 	for (size_t i = 0; i < sizeof arguments / sizeof arguments[0]; i++)
 		wire_varint(&request, arguments[i]);
+	if (features_on(svc->features, FEATURE_OPTIONAL_ITEMS))
+		wire_u8(&request, true);
 	for (size_t i = 1, n = groups_members(svc, members); i < n && rc == ERR_NOT_FOUND; i++) {
 		buf_clear(&page);
 		if (!client_rpc(chunk_cluster_client(cluster), members[i], RPC_WAL,

@@ -19,7 +19,7 @@ static int namespace_list_add(void *ctx, const struct value *values, unsigned n)
 	size_t *count = ((void **)ctx)[1];
 	struct executor *s = ((void **)ctx)[2];
 
-	assert(n == 3);
+	assert(n == 4);
 	if (*count == NAMESPACE_LIST_MAX || values[1].s.n >= SQL_NAMESPACE_MAX)
 		return ERR_LIMIT;
 	struct namespace_list_row *row = &rows[(*count)++];
@@ -28,6 +28,7 @@ static int namespace_list_add(void *ctx, const struct value *values, unsigned n)
 	memcpy(row->name, values[1].s.p, values[1].s.n);
 	row->name[values[1].s.n] = 0;
 	row->options = namespace_options_decode(values[2].s);
+	row->options.is_new = values[3].type == VALUE_INT && values[3].i;
 	return 0;
 }
 

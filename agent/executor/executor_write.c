@@ -279,7 +279,13 @@ static void pass_options(const struct executor *s, uint64_t ns, size_t requests_
 
 	if (s->group != META_GROUP)
 		namespace_list_by_id(s->all->namespace_list, ns, &row);
-	store_set_whole_rows(s->store, row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL);
+	const struct store_format format = {
+		.whole_rows = row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL,
+		.optional_items =
+			s->all->features && features_on(s->all->features, FEATURE_OPTIONAL_ITEMS),
+		.old_values = s->group == META_GROUP || namespace_options_undo(&row.options),
+	};
+	store_set_format(s->store, format);
 	store_ranges_use(s->store,
 			 s->all->features && features_on(s->all->features, FEATURE_ID_RANGES));
 	store_set_merges(s->store, row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE,

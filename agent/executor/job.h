@@ -103,6 +103,7 @@ struct job {
 	struct presence *watched; /* job_watch_sender() */
 	struct {
 		uint64_t from, count, bytes_max;
+		bool optional_items; /* the requester can read them */
 	} wal;
 	uint64_t last_sized; /* system.tables: the last namespace that it has waited for */
 	/* TRANSFER: */

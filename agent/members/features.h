@@ -114,6 +114,8 @@ enum feature {
 	FEATURE_REPLAY,
 	/* A proxy's session may have CLIENT_DEPRECATE_EOF, and nodes know of a proxy's TLS. */
 	FEATURE_DEFAULT_CLIENTS,
+	/* Log entries may have optional items (common/proto/record.h). */
+	FEATURE_OPTIONAL_ITEMS,
 	FEATURES_END
 };
 

@@ -27,9 +27,13 @@
 	"CREATE TABLE namespaces(id INTEGER PRIMARY KEY AUTOINCREMENT," \
 	" name TEXT NOT NULL UNIQUE COLLATE NOCASE);"                   \
 	"INSERT INTO namespaces VALUES(1,'main');" MEMBERS_SCHEMA USERS_SCHEMA
-#define NAMESPACE_LIST_SELECT                                                                     \
-	"SELECT id, n.name, coalesce(value, '') FROM namespaces n LEFT JOIN secrets s ON s.name " \
-	"= " NAMESPACE_OPTIONS_ROW " ORDER BY id"
+/* This row of `secrets` has the highest id of a namespace from before feature level 5. */
+#define NAMESPACE_LIST_LAST_OLD "'last old namespace'"
+#define NAMESPACE_LIST_SELECT                                                                 \
+	"SELECT id, n.name, coalesce(value, ''), id > (SELECT value FROM secrets WHERE name " \
+	"= " NAMESPACE_LIST_LAST_OLD                                                          \
+	") FROM namespaces n LEFT JOIN secrets s ON s.name = " NAMESPACE_OPTIONS_ROW          \
+	" ORDER BY id"
 
 struct namespace_list_row {
 	uint64_t id;

@@ -76,6 +76,7 @@ static void call_at_index(struct job *job, bool wait_in_body)
 		job->wal.bytes_max = rd_varint(&r);
 	}
 	uint64_t wait_ms = wait_in_body ? rd_varint(&r) : 0;
+	job->wal.optional_items = job->kind == JOB_WAL && rd_left(&r) && rd_u8(&r);
 	if (!rd_end(&r) || job->group >= job->service->groups_n) {
 		job_fail(job, ERR_INVALID, "malformed request, or no such group");
 		return;

@@ -16,6 +16,7 @@ static const struct option {
 	[OPTION_FEED_ROWS] = {"FEED_ROWS", {"CHANGED", "FULL"}},
 	[OPTION_CONFLICTS] = {"CONFLICTS", {"STRICT", "MERGE"}},
 	[OPTION_ACCESS] = {"ACCESS", {"READ_WRITE", "READ_ONLY", "LOADING"}},
+	[OPTION_UNDO] = {"UNDO", {"DEFAULT", "ON", "OFF"}},
 };
 
 static int parse_number(const struct option *o, struct token t, uint8_t *ret_value, struct err *e)
@@ -72,10 +73,11 @@ static int parse_one(struct slice sql, size_t *at, struct namespace_options *all
 	while (i < NAMESPACE_OPTIONS && !token_is_word(name, options[i].name))
 		i++;
 	if (i == NAMESPACE_OPTIONS)
-		return err_set(e, ERR_INVALID,
-			       "expected USER_SHARDS, FEED_ROWS, CONFLICTS or ACCESS, not '%.*s'",
-			       (int)(name.text.n < 60 ? name.text.n : 60),
-			       name.text.n ? (const char *)name.text.p : "");
+		return err_set(
+			e, ERR_INVALID,
+			"expected USER_SHARDS, FEED_ROWS, CONFLICTS, ACCESS or UNDO, not '%.*s'",
+			(int)(name.text.n < 60 ? name.text.n : 60),
+			name.text.n ? (const char *)name.text.p : "");
 	const struct option *o = &options[i];
 	if (all->given & 1u << i)
 		return err_set(e, ERR_INVALID, "%s is given twice", o->name);

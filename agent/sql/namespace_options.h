@@ -19,13 +19,15 @@ enum namespace_option {
 	OPTION_USER_SHARDS,
 	OPTION_FEED_ROWS,
 	OPTION_CONFLICTS,
-	OPTION_ACCESS,
+	OPTION_UNDO,
+	OPTION_ACCESS, /* last, since a restore cuts it off */
 	NAMESPACE_OPTIONS
 };
 
 enum { FEED_ROWS_CHANGED, FEED_ROWS_FULL };
 enum { CONFLICTS_STRICT, CONFLICTS_MERGE };
 enum { ACCESS_READ_WRITE, ACCESS_READ_ONLY, ACCESS_LOADING };
+enum { UNDO_AS_CREATED, UNDO_ON, UNDO_OFF };
 
 #define GIVEN_KEEP_LOG (1u << NAMESPACE_OPTIONS)
 
@@ -33,10 +35,17 @@ struct namespace_options {
 	uint8_t given; /* a bit for each option that the statement or row has */
 	uint8_t of[NAMESPACE_OPTIONS];
 	int64_t opened_s; /* "opened" in a row: when ACCESS has last become READ_WRITE, or 0 */
+	bool is_new; /* the namespace was created at feature level 5 or later; not in the row */
 	/* KEEP_LOG_AFTER: the last entry of its group that an export has; 0: there is no export. It
 	 * means nothing in another cluster, so namespace_options_put() leaves it out. */
 	uint64_t keep_log_after;
 };
+
+/* Whether old values are to be logged: by default only in a new namespace. */
+static inline bool namespace_options_undo(const struct namespace_options *o)
+{
+	return o->of[OPTION_UNDO] == UNDO_AS_CREATED ? o->is_new : o->of[OPTION_UNDO] == UNDO_ON;
+}
 
 /* Parses "(NAME = value, ...)" at *at, and moves *at past it. Errors: ERR_INVALID. */
 int namespace_options_parse(struct slice sql, size_t *at, struct namespace_options *ret_options,

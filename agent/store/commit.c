@@ -10,7 +10,24 @@
 #include "common/invariant.h"
 #include "common/mark.h"
 
-static int copy_records(struct transaction *t, struct err *e)
+/* `payload` has no END. */
+static void copy_items(const struct run *run, struct slice payload, size_t items_at)
+{
+	struct capture *k = &run->ns->capture;
+	struct record_iter it;
+	struct record r;
+
+	k->has_old = k->old_until > 0;
+	if (!run->r->without_old_values || !record_iter_init(&it, payload)) {
+		capture_items(k, slice_from(payload, items_at), 0);
+		return;
+	}
+	while (record_next(&it, &r) == 1)
+		if (r.kind != RECORD_BEGIN)
+			capture_items(k, record_item(&it, &r), 0);
+}
+
+static int copy_records(const struct run *run, struct transaction *t, struct err *e)
 {
 	struct capture *k = &t->ns->capture;
 
@@ -19,10 +36,11 @@ static int copy_records(struct transaction *t, struct err *e)
 		if (large_write_status(t->parts, e))
 			return e->code = ERR_CONFLICT;
 		part.n -= CAPTURE_PART_END_BYTES;
-		capture_items(k, slice_from(part, t->items_at), 0);
+		copy_items(run, part, t->items_at);
 		capture_end_full_part(k);
 	}
-	capture_items(k, slice_from(buf_slice(&t->records), t->items_at), t->rows);
+	copy_items(run, buf_slice(&t->records), t->items_at);
+	k->records += t->rows;
 	return 0;
 }
 
@@ -39,7 +57,7 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 		return read_only_refuse(run->r->sql->namespace, e);
 	if (whole) {
 		code = transact_resume(t, e);
-		return code ? code : copy_records(t, e);
+		return code ? code : copy_records(run, t, e);
 	}
 	/* Nobody can have written since the schema was changed; if somebody has, it is lost. */
 	if (ns->transactions.locks.everything == &t->owner)
@@ -113,7 +131,8 @@ int commit_step(struct batch *b, struct store_request *r, struct err *e)
 		r->status = err_set(&r->err, ERR_REFUSED, "its last statement is still running");
 		return 0;
 	}
-	if (transact_bytes(t) > ns->store->o.entry_bytes_max && execute_defer_as_large(b, r))
+	if (transact_bytes(t) > ns->store->o.entry_bytes_max && !r->without_old_values &&
+	    execute_defer_as_large(b, r))
 		return 0;
 	r->status = validate_take_reads(t, r->sql, &r->err);
 	if (!r->status)

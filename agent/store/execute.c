@@ -7,9 +7,11 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/online/request.h"
 #include "agent/store/rows/large_write.h"
+#include "agent/store/rows/old_values.h"
 #include "agent/store/run/budget.h"
 #include "agent/store/run/retry.h"
 #include "agent/store/run/run.h"
+#include "agent/store/run/table_events.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/ranges.h"
@@ -17,7 +19,6 @@
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
 #include "common/invariant.h"
-#include "common/proto/origin.h"
 
 #define POSTPONED 1	 /* a request is to run again after the others of its batch */
 #define POSTPONED_MAX 64 /* of one batch */
@@ -28,6 +29,7 @@ void execute_begin_as(struct batch *b, struct run *run, uint64_t sequence)
 	struct store *s = ns->store;
 
 	stamps_watch(ns);
+	old_values_begin(&ns->capture, &s->o, run->r);
 	run->start = capture_mark(&ns->capture);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, run->r->sql->client, sequence);
@@ -39,6 +41,18 @@ void execute_begin(struct batch *b, struct run *run)
 	execute_begin_as(b, run, run->r->sql->sequence);
 }
 
+static int add_derived_records(struct run *run, struct err *e)
+{
+	struct buf events;
+
+	buf_init(&events, SIZE_MAX);
+	int code = table_events_log(run, &events, e);
+	if (!code)
+		code = stamps_add(run, buf_slice(&events), e);
+	buf_done(&events);
+	return code;
+}
+
 int execute_conclude(struct batch *b, struct run *run, struct err *e)
 {
 	struct namespace *ns = run->ns;
@@ -48,7 +62,8 @@ int execute_conclude(struct batch *b, struct run *run, struct err *e)
 		code = steps_admit(run, e);
 	if (!code && ns->capture.locks)
 		code = claims_admit_table_locks(ns, ns->capture.client, e);
-	if (code || ns->capture.records == run->start.records || (code = stamps_add(run, e)))
+	if (code || ns->capture.records == run->start.records ||
+	    (code = add_derived_records(run, e)))
 		return code;
 	retry_put_response(run, &b->answer);
 	if (!buf_ok(&b->answer))
@@ -115,16 +130,26 @@ bool execute_defer_as_large(struct batch *b, struct store_request *r)
 	return true;
 }
 
-/* A request that did not fit after others may fit into an entry of its own. */
+/* A request that did not fit after others may fit into an entry of its own, into several, or
+ * without its old values. */
 int execute_refuse_full(struct batch *b, struct run *run)
 {
+	const struct capture *k = &b->ns->capture;
 	struct store_request *r = run->r;
+	bool full = r->status == ERR_LIMIT && k->failed == ERR_LIMIT;
+	struct err unused;
 
-	if (r->status != ERR_LIMIT || b->ns->capture.failed != ERR_LIMIT)
-		return r->status;
-	if (run->start.len > b->ns->capture.start)
+	if (full && run->start.len > k->start)
 		return err_set(&r->err, ERR_BUSY, "the log entry is full; deferred to the next");
-	return execute_defer_as_large(b, r) ? ERR_BUSY : ERR_LIMIT;
+	if (full && execute_defer_as_large(b, r))
+		return ERR_BUSY;
+	if (!full && r->status != ERR_DISK_FULL &&
+	    large_write_status(k->large, &unused) != ERR_LIMIT)
+		return r->status;
+	if (!old_values_give_up(k, r))
+		return r->status;
+	r->large = r->lacks_space = false;
+	return err_set(&r->err, ERR_BUSY, "deferred, to be logged without its old values");
 }
 
 struct slice execute_before(const struct batch *b, const struct run *run)
@@ -186,18 +211,14 @@ static struct slice origin_of(const struct namespace *ns, const struct store_req
 static int log_origin(struct run *run, struct err *e)
 {
 	struct slice origin = origin_of(run->ns, run->r);
-	struct buf text;
 
 	if (!origin.n)
 		return 0;
-	buf_init(&text, run->ns->store->o.entry_bytes_max);
-	origin_put_text(origin, &text);
-	int code = buf_ok(&text)
-			   ? run_write_ready(run, e)
-			   : err_set(e, ERR_LIMIT, "the statement is too large for a log entry");
+	if (2 * origin.n > run->ns->store->o.entry_bytes_max) /* as hexadecimal digits */
+		return err_set(e, ERR_LIMIT, "the statement is too large for a log entry");
+	int code = run_write_ready(run, e);
 	if (!code)
-		capture_text(&run->ns->capture, buf_slice(&text));
-	buf_done(&text);
+		capture_optional(&run->ns->capture, RECORD_ORIGIN, origin);
 	return code;
 }
 

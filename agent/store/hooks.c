@@ -4,6 +4,7 @@
 #include "agent/store/merge/branch.h"
 #include "agent/store/merge/keys.h"
 #include "agent/store/merge/merge.h"
+#include "agent/store/online/candidate.h"
 #include "agent/store/online/request.h"
 #include "agent/store/online/space.h"
 #include "agent/store/run/define.h"
@@ -74,7 +75,7 @@ const struct namespace_hooks namespace_hooks = {
 /* For a statement that came without a descriptor. */
 static enum sql_kind kind_of(const struct run *run, const struct sql_statement *q)
 {
-	if (script_is_vacuum(q->text))
+	if (candidate_is_vacuum(q->text))
 		return SQL_KIND_VACUUM;
 	if (run->r->privileges_of && run->ns && slice_eq(q->text, slice_str(MERGE_STATEMENT)))
 		return SQL_KIND_MERGE;

@@ -1,5 +1,6 @@
 #include "agent/store/store.h"
 
+#include "agent/store/base/disk_budget.h"
 #include "agent/store/execute.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/online/compact.h"
@@ -173,9 +174,13 @@ static void count_pages(struct namespace *ns, uint64_t rows, size_t bytes)
 	ns->pages += rows + bytes / PAGE_BYTES;
 }
 
-void store_set_whole_rows(struct store *s, bool whole)
+void store_set_format(struct store *s, struct store_format format)
 {
-	s->o.whole_rows = whole;
+	const struct disk_budget *b = s->o.budget;
+
+	s->o.format = format;
+	s->o.format.old_values &=
+		format.optional_items && (!b || !b->measured || b->growth == GROWTH_ALLOWED);
 }
 
 void store_set_merges(struct store *s, bool merges, bool format_2)
@@ -186,7 +191,7 @@ void store_set_merges(struct store *s, bool merges, bool format_2)
 
 static void change_format(struct store *s, struct namespace *ns)
 {
-	capture_set_whole(&ns->capture, s->o.whole_rows);
+	capture_set_whole(&ns->capture, s->o.format.whole_rows);
 	for (struct transaction *t = s->transactions; t; t = t->next)
 		t->other_format |= t->ns == ns && (t->aside || transact_bytes(t) > 0);
 }
@@ -211,10 +216,12 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 			       (unsigned long long)id);
 	if (!code)
 		code = state_open(s, ns, e);
-	if (!code && ns->capture.whole != s->o.whole_rows)
+	if (!code && ns->capture.whole != s->o.format.whole_rows)
 		change_format(s, ns);
-	if (!code)
+	if (!code) {
+		ns->capture.optional_items = s->o.format.optional_items;
 		code = execute_batch(ns, requests, n, now_us, payload, e);
+	}
 	if (code)
 		store_note_error(s, id, e);
 	if (!code && payload->len > start && ns->defined == NAMESPACE_UNPROPOSED &&

@@ -79,9 +79,9 @@ int store_held(struct store *s, uint64_t *ret_index, struct err *e);
 int store_execute(struct store *s, uint64_t ns, struct store_request *const *requests, size_t n,
 		  uint64_t now_us, struct buf *payload, struct err *e);
 
-/* Says whether the following calls of store_execute() write whole rows (record.h). If that differs
- * from a namespace's last call, its open transactions are captured again at COMMIT. */
-void store_set_whole_rows(struct store *s, bool whole);
+/* For the following calls of store_execute(). If `whole_rows` differs from a namespace's last call,
+ * its open transactions are captured again at COMMIT. */
+void store_set_format(struct store *s, struct store_format format);
 
 /* The same for whether the namespace has CONFLICTS = 'MERGE' (merge/versions.h, merge/keys.h). */
 void store_set_merges(struct store *s, bool merges, bool format_2);

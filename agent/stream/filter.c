@@ -1,6 +1,7 @@
 #include "agent/stream/filter.h"
 
-#include "common/proto/record.h"
+#include "common/proto/record_legacy.h"
+#include "common/proto/table_event.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -65,6 +66,18 @@ static void text(struct filtering *f, const struct record *rec, struct slice ite
 	}
 }
 
+static void keep_events(struct filtering *f, struct rd events)
+{
+	struct table_event v;
+
+	buf_clear(&f->own);
+	while (table_event_next(&events, &v))
+		if (f->rule->table(f->rule->ctx, v.table) ||
+		    (v.change.new_name.n && f->rule->table(f->rule->ctx, v.change.new_name)))
+			buf_append(&f->own, v.encoded.p, v.encoded.n);
+	record_put_optional(f->out, RECORD_SCHEMA, buf_slice(&f->own));
+}
+
 static void begin(struct filtering *f, const struct record *rec)
 {
 	uint64_t client = rec->client ? f->rule->client(f->rule->ctx, rec->client) : 0;
@@ -74,7 +87,7 @@ static void begin(struct filtering *f, const struct record *rec)
 	record_put_begin(f->out, rec->hlc_us - f->it.head.hlc_us, client,
 			 client ? rec->sequence : 0);
 	if (!f->rule->user || slice_eq_nocase(rec->user, slice_str(f->rule->user)))
-		record_put_user(f->out, rec->user);
+		record_legacy_put_user(f->out, rec->user);
 }
 
 static void one(struct filtering *f, const struct record *rec, struct slice item)
@@ -108,6 +121,11 @@ static void one(struct filtering *f, const struct record *rec, struct slice item
 	case RECORD_DELETE:
 		name = rec->table->name;
 		break;
+	default:
+		if (rec->kind == RECORD_SCHEMA && f->rule->has_events)
+			keep_events(f, rd_of(rec->text));
+		f->left_out = true;
+		return;
 	}
 	if (f->rule->table(f->rule->ctx, name))
 		keep(f, item);
@@ -136,21 +154,13 @@ static void put_head(struct filtering *f)
 static int run(struct filtering *f, struct slice payload, struct err *e)
 {
 	struct record rec;
-	struct record_value value;
 	int got;
 
 	if (!record_iter_init(&f->it, payload))
 		return err_set(e, ERR_CORRUPT, "cannot decode a log entry");
 	put_head(f);
-	for (;;) {
-		const uint8_t *from = f->it.rd.p;
-		got = record_next(&f->it, &rec);
-		if (got <= 0)
-			break;
-		while (record_value_next(&f->it, &value))
-			;
-		one(f, &rec, slice_of(from, (size_t)(f->it.rd.p - from)));
-	}
+	while ((got = record_next(&f->it, &rec)) == 1)
+		one(f, &rec, record_item(&f->it, &rec));
 	if (got < 0)
 		return err_set(e, ERR_CORRUPT, "cannot decode a log entry");
 	return buf_ok(f->out) && buf_ok(&f->own)
@@ -204,6 +214,7 @@ int filter_tables(const struct stream_names *tables, struct slice payload, struc
 	const struct filter_rule rule = {.table = has_table,
 					 .text = take_text,
 					 .client = no_client,
+					 .has_events = true,
 					 .ctx = (void *)(uintptr_t)tables};
 
 	return filter_by_rule(&rule, payload, out, ret, e);

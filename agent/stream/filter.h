@@ -45,12 +45,13 @@ struct filter_rule {
 	uint64_t (*client)(void *ctx, uint64_t client);
 	const char *user;     /* the only account whose name passes; NULL: all */
 	bool keeps_positions; /* a transaction that is left out stays as an empty one */
+	bool has_events;      /* those of the tables that pass are sent (table_event.h) */
 	void *ctx;
 };
 
 /* Filters the payload of a DATA entry by a rule. For WHOLE and PART, *out holds everything that
- * passes; answers kept for retries never pass. ERR_CORRUPT: the payload cannot be decoded.
- * ERR_NOMEM. Any thread. */
+ * passes; answers kept for retries, old values and origins never pass. ERR_CORRUPT: the payload
+ * cannot be decoded. ERR_NOMEM. Any thread. */
 int filter_by_rule(const struct filter_rule *rule, struct slice payload, struct buf *out,
 		   enum filter_outcome *ret, struct err *e);
 

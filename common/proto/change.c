@@ -174,9 +174,9 @@ static int print_record(struct change_walk *p, struct change_line *l, const stru
 		l->user = r->user;
 		l->tx++;
 	}
+	l->n += op || r->kind == RECORD_ORIGIN; /* which is a TEXT for earlier releases */
 	if (!op)
 		return 0;
-	l->n++;
 	if (!is_wanted(p, r))
 		return 0;
 	l->op = op;

@@ -2,8 +2,8 @@
 
 #include "common/clock.h"
 #include "common/json.h"
+#include "common/proto/logged_sql.h"
 #include "common/proto/user_shard.h"
-#include "common/sql_change.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -108,13 +108,14 @@ static const char *unqualified(const char *term, const struct change_line *l)
 }
 
 static bool table_matches(const char *wanted, const struct change_line *l,
-			  const struct sql_change *c)
+			  const struct logged_sql *c)
 {
 	if (!c)
 		return change_name_matches(l->table, wanted);
-	if (c->kind != SQL_CHANGE_OBJECT || c->table[0])
+	if (c->table[0] || !c->object[0])
 		return change_name_matches(slice_str(c->table), wanted) ||
-		       change_name_matches(slice_str(c->new_name), wanted);
+		       (c->verb == LOGGED_RENAME_TABLE &&
+			change_name_matches(slice_str(c->new_name), wanted));
 	for (const char *dot = c->object; (dot = strchr(dot, '.')); dot++) {
 		if (change_name_matches(slice_of(c->object, (size_t)(dot - c->object)), wanted))
 			return true;
@@ -139,23 +140,21 @@ static bool has_phrase(struct slice sql, const char *phrase)
 	return false;
 }
 
-static bool word_matches(const char *word, const struct change_line *l, const struct sql_change *c)
+static bool word_matches(const char *word, const struct change_line *l, const struct logged_sql *c)
 {
 	/* The log has a MySQL client's statement in other words. */
 	static const struct {
-		enum sql_change_kind kind;
+		enum logged_verb verb;
 		const char *words;
-	} spellings[] = {{SQL_CHANGE_TRUNCATE, "TRUNCATE"},
-			 {SQL_CHANGE_TRUNCATE, "TRUNCATE TABLE"},
-			 {SQL_CHANGE_DROP, "DROP TABLE"},
-			 {SQL_CHANGE_ALTER, "ALTER TABLE"},
-			 {SQL_CHANGE_RENAME, "RENAME TABLE"}};
+	} spellings[] = {{LOGGED_TRUNCATE, "TRUNCATE"},	    {LOGGED_TRUNCATE, "TRUNCATE TABLE"},
+			 {LOGGED_DROP_TABLE, "DROP TABLE"}, {LOGGED_DROP_VIEW, "DROP TABLE"},
+			 {LOGGED_REDEFINE, "ALTER TABLE"},  {LOGGED_RENAME_TABLE, "RENAME TABLE"}};
 	struct slice table = c ? slice_str(c->table) : l->table;
-	char text[SQL_NAMESPACE_MAX + SQL_OBJECT_NAME_BYTES];
+	char text[SQL_NAMESPACE_MAX + LOGGED_NAME_BYTES];
 
 	for (size_t i = 0; c && i < sizeof spellings / sizeof spellings[0]; i++) {
 		snprintf(text, sizeof text, "%s %s", spellings[i].words, c->table);
-		if (c->kind == spellings[i].kind && strcasestr(text, word))
+		if (c->verb == spellings[i].verb && strcasestr(text, word))
 			return true;
 	}
 	if (l->group == 0 && l->record && l->record->kind == RECORD_DELETE &&
@@ -180,7 +179,7 @@ static bool time_matches(const struct change_terms *t, uint64_t time_us)
 
 bool change_match(const struct change_terms *t, const struct change_line *l)
 {
-	struct sql_change statement, *c = NULL;
+	struct logged_sql statement, *c = NULL;
 
 	/* AUTOINCREMENT counters would take the place of every other change. */
 	if (!l->namespace ||
@@ -188,10 +187,11 @@ bool change_match(const struct change_terms *t, const struct change_line *l)
 	    (t->user[0] && !change_name_matches(l->user, t->user)))
 		return false;
 	if (l->sql.n) {
-		sql_change_of(l->sql, &statement);
+		logged_sql_read(l->sql, &statement);
 		c = &statement;
 	}
-	if (c && t->rows && c->kind != SQL_CHANGE_DROP && c->kind != SQL_CHANGE_TRUNCATE)
+	if (c && t->rows && c->verb != LOGGED_DROP_TABLE && c->verb != LOGGED_DROP_VIEW &&
+	    c->verb != LOGGED_TRUNCATE)
 		return false;
 	if (t->table[0] && !table_matches(t->table, l, c) &&
 	    !table_matches(unqualified(t->table, l), l, c))

@@ -1,7 +1,7 @@
 #include "common/proto/loss.h"
 
+#include "common/proto/logged_sql.h"
 #include "common/proto/merge.h"
-#include "common/sql_change.h"
 
 static void note_loss(json_t *losses, const struct loss_change *c, const char *table,
 		      enum loss loss)
@@ -26,24 +26,24 @@ static void note_refill(json_t *losses, const char *table, enum loss loss)
 
 static void note_statement(json_t *losses, const struct loss_change *c)
 {
-	struct sql_change s;
+	struct logged_sql s;
 
-	sql_change_of(c->text, &s);
-	if (s.kind == SQL_CHANGE_DROP)
+	logged_sql_read(c->text, &s);
+	if (s.verb == LOGGED_DROP_TABLE || s.verb == LOGGED_DROP_VIEW)
 		note_loss(losses, c, s.table, LOSS_DROPPED);
-	else if (s.kind == SQL_CHANGE_TRUNCATE)
+	else if (s.verb == LOGGED_TRUNCATE)
 		note_loss(losses, c, s.table, LOSS_TRUNCATED);
-	else if (s.kind == SQL_CHANGE_ALTER)
+	else if (logged_sql_alters(&s))
 		note_loss(losses, c, s.table, LOSS_ALTERED);
-	else if (s.kind == SQL_CHANGE_RENAME)
+	else if (s.verb == LOGGED_RENAME_TABLE)
 		note_refill(losses, s.new_name, LOSS_ALTERED);
-	else if (s.kind == SQL_CHANGE_ROWS)
+	else if (logged_sql_writes(&s))
 		note_refill(losses, s.table, LOSS_ALTERED);
 }
 
 void loss_note(json_t *losses, const struct loss_change *c)
 {
-	char table[SQL_OBJECT_NAME_BYTES];
+	char table[LOGGED_NAME_BYTES];
 
 	slice_copy(c->text, table, sizeof table);
 	if (c->kind == RECORD_TEXT)

@@ -1,7 +1,6 @@
 #include "common/proto/origin.h"
 
 #include "common/mysql/temporary.h"
-#include "common/proto/wire.h"
 
 #define OPENING "DROP VIEW IF EXISTS `" TEMPORARY_PREFIX "origin "
 
@@ -15,35 +14,44 @@ void origin_encode(const struct origin *o, struct buf *b)
 	wire_bytes(b, o->collation);
 }
 
-void origin_put_text(struct slice encoded, struct buf *b)
+void origin_put_legacy(struct slice encoded, struct buf *b)
 {
+	wire_u8(b, RECORD_TEXT);
+	wire_varint(b, strlen(OPENING "`") + 2 * encoded.n);
 	buf_put_text(b, OPENING);
 	buf_put_hex(b, encoded);
 	buf_put_text(b, "`");
 }
 
-bool origin_read_text(struct slice text, struct buf *space, struct origin *ret_origin)
+static bool read_legacy(struct slice text, struct buf *space)
 {
-	struct origin o;
-
-	if (!slice_begins(text, OPENING))
+	if (!slice_take(&text, OPENING))
 		return false;
 	buf_clear(space);
-	for (size_t i = sizeof OPENING - 1; i + 2 < text.n; i += 2) {
+	for (size_t i = 0; i + 2 < text.n; i += 2) {
 		int high = hex_digit(text.p[i]), low = hex_digit(text.p[i + 1]);
 		if (high < 0 || low < 0)
 			return false;
 		wire_u8(space, (uint8_t)(high << 4 | low));
 	}
-	struct rd r = rd_of(buf_slice(space));
+	return buf_ok(space);
+}
+
+bool origin_read(const struct record *record, struct buf *space, struct origin *ret_origin)
+{
+	bool legacy = record->kind == RECORD_TEXT && read_legacy(record->text, space);
+	struct rd r = rd_of(legacy ? buf_slice(space) : record->text);
+	struct origin o;
+
+	if (!legacy && record->kind != RECORD_ORIGIN)
+		return false;
 	o.flags = rd_varint(&r);
 	o.time_us = rd_varint(&r);
 	o.sql = rd_bytes(&r);
 	o.sql_mode = rd_bytes(&r);
 	o.time_zone = rd_bytes(&r);
 	o.collation = rd_bytes(&r);
-	if (!buf_ok(space) || !rd_ok(&r))
-		return false;
-	*ret_origin = o;
-	return true;
+	if (rd_ok(&r))
+		*ret_origin = o;
+	return rd_ok(&r);
 }

@@ -2,9 +2,9 @@
  * the settings that it depends on. `drover export` repeats it in its target.
  *
  * The planner sends it in the first descriptor of a request. In a namespace with whole rows, the
- * request then begins a log entry, and its first record is a TEXT with the origin. Releases before
- * 0.4.0 reject other kinds of record, so that text is a statement without effect, which change
- * feeds leave out and no client can put into the log:
+ * request then begins a log entry, and its first record is a RECORD_ORIGIN. At feature level 4 it
+ * is a TEXT instead, with a statement that has no effect, that change feeds leave out, and that no
+ * client can put into the log:
  *
  *	DROP VIEW IF EXISTS `drover_temp_origin HEX`
  *
@@ -15,7 +15,7 @@
 #ifndef DROVER_COMMON_PROTO_ORIGIN_H
 #define DROVER_COMMON_PROTO_ORIGIN_H
 
-#include "common/buf.h"
+#include "common/proto/record.h"
 
 enum origin_flag {
 	ORIGIN_CHECKS_FOREIGN_KEYS = 1,
@@ -29,9 +29,10 @@ struct origin {
 };
 
 void origin_encode(const struct origin *o, struct buf *b);
-/* Appends the text of the record for an encoded origin. */
-void origin_put_text(struct slice encoded, struct buf *b);
-/* false: the record is no origin, or `space` has failed. *ret_origin points into `space`. */
-bool origin_read_text(struct slice text, struct buf *space, struct origin *ret_origin);
+/* Appends the TEXT record for an encoded origin. */
+void origin_put_legacy(struct slice encoded, struct buf *b);
+/* Reads either form. false: the record is no origin, or `space` has failed. *ret_origin points into
+ * the record or into `space`. */
+bool origin_read(const struct record *record, struct buf *space, struct origin *ret_origin);
 
 #endif

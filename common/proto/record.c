@@ -1,19 +1,10 @@
 #include "common/proto/record.h"
 
+#include "common/proto/record_legacy.h"
+
 #include <string.h>
 
-#define KIND_MASK 0x0f
 #define FLAG_MASK 0xf0
-
-/* Begins the definition that holds an account. */
-static const uint8_t user_prefix[] = {1, 0, 0, 0};
-/* The same for a range, with the length of its two numbers. */
-static const uint8_t range_prefix[] = {2, 0, 'r', 0, 0, 16};
-
-static size_t mask_bytes(uint32_t columns_n)
-{
-	return (columns_n + 7) / 8;
-}
 
 static bool part_take(struct rd *r, struct record_part *ret_part)
 {
@@ -80,18 +71,6 @@ bool record_table_decode(struct slice definition, struct record_table *ret_table
 	return true;
 }
 
-bool record_table_is_range(const struct record_table *t, uint64_t *ret_key, int64_t *ret_ceiling)
-{
-	struct rd r = rd_of(t->definition);
-
-	if (!slice_eq(rd_take(&r, sizeof range_prefix),
-		      slice_of(range_prefix, sizeof range_prefix)))
-		return false;
-	*ret_key = rd_u64(&r);
-	*ret_ceiling = (int64_t)rd_u64(&r);
-	return rd_end(&r) && *ret_key >= RECORD_RANGE_KEY_MIN && *ret_key <= INT64_MAX;
-}
-
 struct slice record_table_column(const struct record_table *t, uint32_t column)
 {
 	struct rd r = t->columns;
@@ -121,7 +100,7 @@ bool record_iter_init(struct record_iter *it, struct slice payload)
 static bool mask_take(struct record_iter *it, struct record *rec)
 {
 	uint32_t n = it->table->columns_n, set = 0;
-	struct slice m = rd_take(&it->rd, mask_bytes(n));
+	struct slice m = rd_take(&it->rd, RECORD_MASK_BYTES(n));
 
 	if (!rd_ok(&it->rd))
 		return false;
@@ -237,19 +216,13 @@ static bool table_take(struct record_iter *it, struct record *rec, uint8_t flags
 	return rd_ok(r);
 }
 
-static void user_take(struct rd *r, struct record *rec)
+/* Takes the next item if it is of this optional kind. */
+static struct slice optional_take(struct rd *r, enum record_kind kind)
 {
-	struct rd ahead = *r;
-
-	if (rd_u8(&ahead) != RECORD_TABLE || rd_u8(&ahead) != RECORD_USER_TABLE)
-		return;
-	struct rd definition = rd_of(rd_bytes(&ahead));
-	struct slice prefix = rd_take(&definition, sizeof user_prefix);
-	struct slice user = rd_bytes(&definition);
-	if (rd_end(&definition) && slice_eq(prefix, slice_of(user_prefix, sizeof user_prefix))) {
-		rec->user = user;
-		*r = ahead;
-	}
+	if (!rd_ok(r) || !rd_left(r) || *r->p != kind)
+		return (struct slice){0};
+	rd_u8(r);
+	return rd_bytes(r);
 }
 
 static bool other_take(struct record_iter *it, struct record *rec)
@@ -265,9 +238,14 @@ static bool other_take(struct record_iter *it, struct record *rec)
 		if (it->inside)
 			return false;
 		it->inside = true;
-		user_take(r, rec);
+		rec->user = optional_take(r, RECORD_USER);
+		if (!rec->user.p)
+			rec->user = record_legacy_take_user(r);
 		return rd_ok(r);
 	case RECORD_TEXT:
+	case RECORD_ORIGIN:
+	case RECORD_SCHEMA:
+	case RECORD_RANGE:
 		rec->text = rd_bytes(r);
 		return it->inside && rd_ok(r);
 	case RECORD_SEQUENCE:
@@ -303,26 +281,37 @@ static bool other_take(struct record_iter *it, struct record *rec)
 	}
 }
 
-int record_next(struct record_iter *it, struct record *ret_record)
+static void skip_values(struct record_iter *it)
 {
-	struct record rec = {0};
 	struct record_value skipped;
 
 	while (record_value_next(it, &skipped))
 		;
+}
+
+int record_next(struct record_iter *it, struct record *ret_record)
+{
+	struct record rec = {0};
+	bool sound;
+
+	skip_values(it);
+	while (rd_ok(&it->rd) && rd_left(&it->rd) && *it->rd.p > RECORD_RANGE)
+		optional_take(&it->rd, *it->rd.p);
 	if (!rd_ok(&it->rd))
 		return -1;
 	if (rd_left(&it->rd) == 0)
 		return it->inside ? -1 : 0;
-	uint8_t tag = rd_u8(&it->rd);
-	bool sound;
-	rec.kind = (enum record_kind)(tag & KIND_MASK);
+	rec.old = optional_take(&it->rd, RECORD_OLD);
+	rec.start = it->rd.p;
+	uint8_t tag = rd_u8(&it->rd), flags = tag < RECORD_OPTIONAL ? tag & FLAG_MASK : 0;
+	rec.kind = (enum record_kind)(tag ^ flags);
 	if (rec.kind >= RECORD_INSERT && rec.kind <= RECORD_DELETE)
-		sound = row_take(it, &rec, tag & FLAG_MASK);
+		sound = row_take(it, &rec, flags);
 	else if (rec.kind == RECORD_TABLE)
-		sound = table_take(it, &rec, tag & FLAG_MASK);
+		sound = table_take(it, &rec, flags);
 	else
-		sound = !(tag & FLAG_MASK) && other_take(it, &rec);
+		sound = !flags && other_take(it, &rec);
+	sound &= !rec.old.p || rec.kind == RECORD_UPDATE || rec.kind == RECORD_DELETE;
 	if (!sound) {
 		it->rd.bad = true;
 		it->keys_left = it->values_left = 0;
@@ -348,13 +337,35 @@ bool record_value_next(struct record_iter *it, struct record_value *ret_value)
 	if (it->values_left == 0 || !rd_ok(&it->rd))
 		return false;
 	if (it->mask.p)
-		while (!(it->mask.p[it->column / 8] >> (it->column % 8) & 1))
+		while (!record_mask_has(it->mask.p, it->column))
 			it->column++;
 	ret_value->key = false;
 	ret_value->column = it->column++;
 	ret_value->value = value_get(&it->rd);
 	it->values_left--;
 	return rd_ok(&it->rd);
+}
+
+struct slice record_item(struct record_iter *it, const struct record *r)
+{
+	skip_values(it);
+	return slice_of(r->start, (size_t)(it->rd.p - r->start));
+}
+
+bool record_old_next(struct record_old *old, const struct record *r, struct record_value *ret_value)
+{
+	uint32_t n = r->table->columns_n;
+
+	if (old->column == 0) {
+		old->rd = rd_of(r->old);
+		old->mask = rd_take(&old->rd, RECORD_MASK_BYTES(n));
+	}
+	while (rd_ok(&old->rd) && old->column < n && !record_mask_has(old->mask.p, old->column))
+		old->column++;
+	if (!rd_ok(&old->rd) || old->column == n)
+		return false;
+	*ret_value = (struct record_value){.column = old->column++, .value = value_get(&old->rd)};
+	return rd_ok(&old->rd);
 }
 
 void record_whole_rows(const struct record *r, const struct record_value *values, size_t values_n,
@@ -455,29 +466,18 @@ void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uin
 	wire_varint(b, sequence);
 }
 
-void record_put_range(struct buf *b, uint64_t key, int64_t ceiling)
+void record_put_optional(struct buf *b, enum record_kind kind, struct slice content)
 {
-	wire_u8(b, RECORD_TABLE);
-	wire_u8(b, RECORD_USER_TABLE);
-	wire_varint(b, sizeof range_prefix + sizeof key + sizeof ceiling);
-	buf_append(b, range_prefix, sizeof range_prefix);
-	wire_u64(b, key);
-	wire_u64(b, (uint64_t)ceiling);
+	wire_u8(b, (uint8_t)kind);
+	wire_bytes(b, content);
 }
 
-void record_put_user(struct buf *b, struct slice account)
+void record_put_range(struct buf *b, uint64_t key, int64_t ceiling)
 {
-	size_t n = sizeof user_prefix + account.n;
-
-	if (!account.n)
-		return;
-	for (size_t rest = account.n; rest; rest >>= 7)
-		n++; /* its length, as a varint */
-	wire_u8(b, RECORD_TABLE);
-	wire_u8(b, RECORD_USER_TABLE);
-	wire_varint(b, n);
-	buf_append(b, user_prefix, sizeof user_prefix);
-	wire_bytes(b, account);
+	wire_u8(b, RECORD_RANGE);
+	wire_varint(b, sizeof key + sizeof ceiling);
+	wire_u64(b, key);
+	wire_u64(b, (uint64_t)ceiling);
 }
 
 void record_put_row(struct buf *b, uint8_t kind_and_flags, uint8_t table_number)

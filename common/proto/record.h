@@ -22,15 +22,17 @@
  *   END       the answer for a retry (below)
  * INSERT to SEQUENCE are between BEGIN and END, in the order of execution.
  *
- * From feature level 4, the account that made a transaction follows its BEGIN. Earlier releases
- * reject unknown items, so it has the form of a TABLE that no row uses: number RECORD_USER_TABLE, a
- * NUL byte as its name, no columns, and the account as the name of the rowid. record_next() returns
- * it as part of the BEGIN.
- *
- * From feature level 5, the ceiling of a table's AUTO_INCREMENT numbers has that form too
- * (agent/store/transaction/ranges.h). Its name is a NUL byte and `r`, and in place of the rowid's
- * name it has a u64 key for the table and the u64 ceiling, 0 for none. record_next() returns it as
- * a TABLE.
+ * From feature level 5, a first byte of RECORD_OPTIONAL or more begins an optional item, and is
+ * followed by one byte string. A reader skips those that it does not know, so a kind that a node
+ * must act on needs a feature level of its own.
+ *   USER      the account that made the transaction; directly after BEGIN
+ *   OLD       a mask, and the values that these columns had; directly before an UPDATE or DELETE
+ *   ORIGIN    the statement in MySQL's dialect (origin.h)
+ *   SCHEMA    what the transaction's statements have done to the tables (table_event.h)
+ *   RANGE     a u64 key for a table, and the u64 ceiling of its AUTO_INCREMENT numbers, or 0 for
+ *             none (agent/store/transaction/ranges.h)
+ * record_next() returns the first two as fields of their BEGIN or row. Feature level 4 has the
+ * account and the origin in another form (record_legacy.h).
  *
  * PART: varint namespace id and HLC time; varint number of this part, from 0; varint number of
  * parts; varint index of the entry with part 0 (in that part: 0); a byte string with the names of
@@ -75,6 +77,7 @@
 #define RECORD_USER_TABLE 255
 #define RECORD_RANGE_KEY_MIN (1ull << 62)
 #define RECORD_COLUMNS_MAX 32767 /* SQLite's own ceiling */
+#define RECORD_MASK_BYTES(columns_n) (((size_t)(columns_n) + 7) / 8)
 
 enum record_kind {
 	RECORD_TABLE = 1,
@@ -85,6 +88,12 @@ enum record_kind {
 	RECORD_TEXT = 6,
 	RECORD_SEQUENCE = 7,
 	RECORD_END = 8,
+	RECORD_OPTIONAL = 0x80,
+	RECORD_USER = RECORD_OPTIONAL,
+	RECORD_OLD = 0x81,
+	RECORD_ORIGIN = 0x82,
+	RECORD_SCHEMA = 0x83,
+	RECORD_RANGE = 0x84,
 };
 #define RECORD_SOME 0x10  /* INSERT: a mask follows */
 #define RECORD_MOVED 0x10 /* UPDATE: the row gets a new rowid */
@@ -136,8 +145,6 @@ struct record_table {
 	struct rd generated; /* rd_bytes() generated_n times: the names */
 };
 bool record_table_decode(struct slice definition, struct record_table *ret_table);
-/* false: it is a real table. */
-bool record_table_is_range(const struct record_table *t, uint64_t *ret_key, int64_t *ret_ceiling);
 /* Name of a column of the whole row; empty if there is none. Slow: for display only. */
 struct slice record_table_column(const struct record_table *t, uint32_t column);
 
@@ -150,12 +157,14 @@ struct record {
 	struct slice mask;  /* INSERT with some columns, UPDATE; p NULL: all columns */
 	uint32_t values_n;  /* INSERT, UPDATE: how many columns' values follow */
 	struct slice image; /* rows of a table that is `whole` */
+	struct slice old;   /* UPDATE, DELETE: the content of its OLD; p NULL: it has none */
 	uint64_t hlc_us, client, sequence; /* BEGIN */
 	struct slice user;		   /* BEGIN; empty: not recorded */
-	struct slice text;		   /* TEXT; SEQUENCE: the table's name */
+	struct slice text;		   /* TEXT and optional items; SEQUENCE: the table's name */
 	bool present;			   /* SEQUENCE */
 	struct value value;		   /* SEQUENCE */
-	struct slice answer; /* END: the encoded answer, its first byte an enum record_answer */
+	struct slice answer;  /* END: the encoded answer, its first byte an enum record_answer */
+	const uint8_t *start; /* for record_item() */
 };
 
 /* One value of the current record: first the old key's (UPDATE and DELETE in tables without rowid),
@@ -184,6 +193,28 @@ bool record_iter_init(struct record_iter *it, struct slice payload);
 int record_next(struct record_iter *it, struct record *ret_record);
 /* false: no more values in this record (or malformed, which the next record_next() reports). */
 bool record_value_next(struct record_iter *it, struct record_value *ret_value);
+
+/* Skips the current record's values, and returns its bytes, without any OLD. */
+struct slice record_item(struct record_iter *it, const struct record *r);
+
+static inline bool record_mask_has(const uint8_t *mask, uint32_t column)
+{
+	return mask[column / 8] >> (column % 8) & 1;
+}
+
+static inline void record_mask_set(uint8_t *mask, uint32_t column)
+{
+	mask[column / 8] |= (uint8_t)(1u << (column % 8));
+}
+
+/* Reads a record's `old`. Zero it first. false: the end, or it is malformed and `rd` has failed. */
+struct record_old {
+	struct rd rd;
+	struct slice mask;
+	uint32_t column;
+};
+bool record_old_next(struct record_old *old, const struct record *r,
+		     struct record_value *ret_value);
 
 static inline uint32_t record_whole_n(const struct record_table *t)
 {
@@ -214,10 +245,9 @@ void record_put_table(struct buf *b, uint8_t number, struct slice definition);
 void record_put_whole_table(struct buf *b, uint8_t number, struct slice definition,
 			    struct slice generated);
 void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uint64_t sequence);
-/* Directly after a BEGIN; nothing for an empty account. A table with the number RECORD_USER_TABLE
- * must then be defined again. */
-void record_put_user(struct buf *b, struct slice account);
-/* The same holds after this. */
+/* After a USER, a table with the number RECORD_USER_TABLE must be defined again, so that the
+ * payload can be converted for earlier releases. */
+void record_put_optional(struct buf *b, enum record_kind kind, struct slice content);
 void record_put_range(struct buf *b, uint64_t key, int64_t ceiling);
 /* Writes the head of a row record; the caller appends image, key values, mask and values. */
 void record_put_row(struct buf *b, uint8_t kind_and_flags, uint8_t table_number);

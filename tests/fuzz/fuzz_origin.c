@@ -1,5 +1,5 @@
 /* Any bytes as the text of a record, and as the origin within one. An accepted origin must be the
- * same after encoding it again. */
+ * same after encoding it again in the form of level 4. */
 #include "common/proto/origin.h"
 #include "tests/fuzz/target.h"
 
@@ -12,24 +12,29 @@ static bool same(const struct origin *a, const struct origin *b)
 	       slice_eq(a->collation, b->collation);
 }
 
+static bool read_as(enum record_kind kind, struct slice text, struct buf *space, struct origin *o)
+{
+	return origin_read(&(struct record){.kind = kind, .text = text}, space, o);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct buf text, space, encoded;
+	struct buf item, space, encoded;
 	struct origin first, second;
 
-	buf_init(&text, SIZE_MAX);
+	buf_init(&item, SIZE_MAX);
 	buf_init(&space, SIZE_MAX);
 	buf_init(&encoded, SIZE_MAX);
-	origin_read_text(slice_of(data, size), &space, &first);
-	origin_put_text(slice_of(data, size), &text);
-	if (origin_read_text(buf_slice(&text), &space, &first)) {
+	read_as(RECORD_TEXT, slice_of(data, size), &space, &first);
+	if (read_as(RECORD_ORIGIN, slice_of(data, size), &space, &first)) {
 		origin_encode(&first, &encoded);
-		buf_clear(&text);
-		origin_put_text(buf_slice(&encoded), &text);
-		bool read = origin_read_text(buf_slice(&text), &encoded, &second);
-		assert(read && same(&first, &second));
+		origin_put_legacy(buf_slice(&encoded), &item);
+		struct rd r = rd_of(buf_slice(&item));
+		enum record_kind kind = rd_u8(&r);
+		bool read = read_as(kind, rd_bytes(&r), &space, &second);
+		assert(read && rd_end(&r) && same(&first, &second));
 	}
-	buf_done(&text);
+	buf_done(&item);
 	buf_done(&space);
 	buf_done(&encoded);
 	return 0;

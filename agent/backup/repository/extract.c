@@ -159,7 +159,7 @@ static int take_namespace(void *ctx, const struct value *v, unsigned n)
 {
 	struct extraction *x = ctx;
 
-	if (n != 3 || x->rows_n == NAMESPACE_LIST_MAX)
+	if (n != 4 || x->rows_n == NAMESPACE_LIST_MAX)
 		return ERR_LIMIT;
 	struct namespace_list_row *row = &x->rows[x->rows_n];
 	row->id = (uint64_t)v[0].i;

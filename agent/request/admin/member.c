@@ -102,12 +102,15 @@ static void ground_done(struct ground *g)
 #define MYSQL_COMPAT                                  \
 	"INSERT OR IGNORE INTO secrets(name, value) " \
 	"VALUES('setting:transactions.mysql_compat', '8.4')"
-/* Runs before RAISE. ?1: the level that has the setting; ?2: whether a cluster that has stored no
- * level is an old one. */
-#define MYSQL_CHECKS_WARN                                     \
-	"INSERT OR IGNORE INTO secrets(name, value) "         \
-	"SELECT 'setting:transactions.mysql_checks', 'warn' " \
-	"WHERE coalesce((SELECT value < ?1 FROM secrets WHERE name = 'features'), ?2)"
+/* These run before RAISE. ?1: the level that has new defaults; ?2: whether a cluster that has
+ * stored no level is an old one. */
+#define IS_UPGRADED "coalesce((SELECT value < ?1 FROM secrets WHERE name = 'features'), ?2)"
+#define MYSQL_CHECKS_WARN                             \
+	"INSERT OR IGNORE INTO secrets(name, value) " \
+	"SELECT 'setting:transactions.mysql_checks', 'warn' WHERE " IS_UPGRADED
+#define MARK_OLD_NAMESPACES                                                               \
+	"INSERT OR IGNORE INTO secrets(name, value) SELECT " NAMESPACE_LIST_LAST_OLD ", " \
+	"iif(" IS_UPGRADED ", max(id), 0) FROM namespaces"
 #define USE_TOKEN "UPDATE tokens SET name = ?2 WHERE key = ?1"
 #define FORGET_TOKENS                                                                          \
 	"DELETE FROM tokens WHERE expires_us < ?1 OR key IN (SELECT key FROM tokens ORDER BY " \
@@ -223,16 +226,19 @@ static bool has_founders(struct features *features)
 	return b.len > 0;
 }
 
-/* An upgraded cluster gets mysql_checks = warn. Neither a new cluster nor one of release 0.1.0 has
- * stored a level, but only a new one has founders (identity.h). */
-static void put_mysql_checks(struct job *job, uint8_t level)
+/* An upgraded cluster gets mysql_checks = warn, and its namespaces log no old values. Neither a new
+ * cluster nor one of release 0.1.0 has stored a level, but only a new one has founders
+ * (identity.h). */
+static void put_defaults(struct job *job, uint8_t level)
 {
 	uint8_t needed = (uint8_t)features_level_of(FEATURE_CORRECTIONS);
 	struct value v[] = {value_blob(slice_of(&needed, 1)),
 			    value_int(!has_founders(job->service->features))};
 
-	if (level >= needed)
-		job_add(job, MYSQL_CHECKS_WARN, v);
+	if (level < needed)
+		return;
+	job_add(job, MYSQL_CHECKS_WARN, v);
+	job_add(job, MARK_OLD_NAMESPACES, v);
 }
 
 static void write_level(struct job *job, const struct ground *g, uint8_t level)
@@ -247,7 +253,7 @@ static void write_level(struct job *job, const struct ground *g, uint8_t level)
 	size_t libraries_n =
 		level >= features_level_of(FEATURE_SQLITE_VERSIONS) ? g->view.rows_n : 0;
 
-	put_mysql_checks(job, level);
+	put_defaults(job, level);
 	job_add(job, RAISE, v);
 	for (size_t i = 0; i < libraries_n; i++) {
 		struct member_sqlite fact = {.id = g->rows[i].id};

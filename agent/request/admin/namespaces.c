@@ -184,6 +184,10 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 	} else if (s->options.given && !features_on(features, FEATURE_NAMESPACE_OPTIONS)) {
 		features_missing(features, FEATURE_NAMESPACE_OPTIONS, "namespace options", &e);
 		job_fail_err(job, &e);
+	} else if (s->options.given & 1u << OPTION_UNDO &&
+		   !features_on(features, FEATURE_OPTIONAL_ITEMS)) {
+		features_missing(features, FEATURE_OPTIONAL_ITEMS, "old values in the log", &e);
+		job_fail_err(job, &e);
 	} else if (migrates && !features_on(features, FEATURE_APPLICATIONS)) {
 		features_missing(features, FEATURE_APPLICATIONS,
 				 "read-only namespaces and kept logs", &e);

@@ -17,6 +17,7 @@
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/transaction.h"
 #include "agent/wal/decided.h"
+#include "common/proto/record_legacy.h"
 #include "common/clock.h"
 #include "common/disk_wait.h"
 #include "common/file.h"
@@ -452,6 +453,16 @@ void status_answer_groups(struct service *svc, struct job *take_job)
 	job_reply_json(take_job, list);
 }
 
+static int convert_for_release(struct log_entry *entry, struct buf *space, struct err *e)
+{
+	if (entry->kind != LOG_ENTRY_DATA)
+		return 0;
+	buf_clear(space);
+	record_legacy_convert(entry->payload, space);
+	entry->payload = buf_slice(space);
+	return buf_ok(space) ? 0 : err_set(e, ERR_NOMEM, "no memory to read the log");
+}
+
 /* Sends varint first_index, committed, count; then index, term, kind, payload of each entry. Only
  * committed entries are sent. */
 void status_answer_wal(struct service *svc, struct job *take_job)
@@ -461,7 +472,7 @@ void status_answer_wal(struct service *svc, struct job *take_job)
 	const struct visibility who = {
 		.service = svc, .user = job_user(take_job), .role = job_role(take_job)};
 	struct core_view v;
-	struct buf b, scratch;
+	struct buf b, scratch, converted;
 	struct err e;
 	size_t got = 0;
 	int rc = 0;
@@ -492,18 +503,22 @@ void status_answer_wal(struct service *svc, struct job *take_job)
 	wire_varint(&b, commit);
 	wire_varint(&b, got);
 	buf_init(&scratch, VISIBILITY_BYTES_MAX);
+	buf_init(&converted, VISIBILITY_BYTES_MAX);
 	for (size_t i = 0; i < got && rc == 0; i++) {
 		struct log_entry seen = {.index = entries[i].index,
 					 .term = entries[i].term,
 					 .kind = entries[i].kind,
 					 .payload = blob_slice(entries[i].data)};
 		rc = visibility_entry(&who, take_job->group, &seen, &scratch, &e);
+		if (!rc && !take_job->wal.optional_items)
+			rc = convert_for_release(&seen, &converted, &e);
 		wire_varint(&b, seen.index);
 		wire_varint(&b, seen.term);
 		wire_u8(&b, seen.kind);
 		wire_bytes(&b, seen.payload);
 	}
 	wire_varint(&b, status_incarnation(svc).id);
+	buf_done(&converted);
 	buf_done(&scratch);
 	if (got)
 		wal_entries_unref(entries, got);

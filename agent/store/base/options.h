@@ -25,6 +25,13 @@ struct store_node {
 	void *ctx;
 };
 
+/* What the leader writes into a namespace's entries (common/proto/record.h). */
+struct store_format {
+	bool whole_rows;
+	bool optional_items; /* FEATURE_OPTIONAL_ITEMS */
+	bool old_values;     /* rows/old_values.h; they need optional items */
+};
+
 struct store_options {
 	const char *dir; /* must exist */
 	uint32_t group;
@@ -54,11 +61,11 @@ struct store_options {
 	uint32_t write_ms_max;	  /* a request may raise statement_ms_max up to here for a write */
 	struct store_node node;	  /* all NULL: nothing is done beside the writer */
 	uint32_t online_rows; /* from this size on a table is changed beside the writer; 0: never */
-	uint64_t compact_bytes; /* least unused space to reclaim automatically; 0: never */
-	bool checksums;		/* FEATURE_CHECKSUMS: new files get them; see sqlite/reseal.h */
-	bool whole_rows;	/* store_set_whole_rows() */
-	bool id_ranges;		/* FEATURE_ID_RANGES; see store_ranges_use() */
-	bool merge_format_2;	/* FEATURE_MERGE_FORMAT_2; see store_set_merges() */
+	uint64_t compact_bytes;	    /* least unused space to reclaim automatically; 0: never */
+	bool checksums;		    /* FEATURE_CHECKSUMS: new files get them; see sqlite/reseal.h */
+	struct store_format format; /* store_set_format() */
+	bool id_ranges;		    /* FEATURE_ID_RANGES; see store_ranges_use() */
+	bool merge_format_2;	    /* FEATURE_MERGE_FORMAT_2; see store_set_merges() */
 	/* Transactions over several requests (transaction.h); 0: the default. */
 	struct {
 		uint32_t open_max;

@@ -83,6 +83,7 @@ struct store_request {
 	struct waiter *waiter;
 	struct aside *aside; /* the store's; NULL at first; call store_aside_leave() at the end */
 	bool large;	     /* it has overflowed an entry (large_write.h) */
+	bool without_old_values; /* it has exceeded a limit with them (rows/old_values.h) */
 	enum store_change change;
 	struct buf script; /* zeros at first; the caller frees it */
 };

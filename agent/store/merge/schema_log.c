@@ -4,11 +4,8 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/proto/merge.h"
-#include "common/sql_token.h"
 
 #include <stdlib.h>
-
-#define NAME_BYTES_MAX 512
 
 static int no_memory(struct err *e)
 {
@@ -17,17 +14,27 @@ static int no_memory(struct err *e)
 
 /* --- writing --- */
 
-static int add(struct run *run, struct slice table, struct slice encoded, struct err *e)
+/* A queued row that lacks a column gets its default anyway. */
+static bool matters(struct table_change change)
+{
+	struct column_change c;
+
+	while (column_change_next(&change.columns, &c))
+		if (c.from.n || c.query.n)
+			return true;
+	return change.renumbers || change.new_name.n;
+}
+
+int schema_log_add(struct run *run, const struct table_event *event, struct err *e)
 {
 	struct namespace *ns = run->ns;
-	const struct table_change change = table_change_of(encoded);
-	const struct value row[] = {value_int((int64_t)ns->hlc_us), value_text(table),
-				    value_blob(encoded)},
+	const struct value row[] = {value_int((int64_t)ns->hlc_us), value_text(event->table),
+				    value_blob(event->encoded_change)},
 			   max = value_int(SCHEMA_LOG_MAX);
 
-	if (!change.renumbers && !change.new_name.n && !rd_left(&change.columns))
+	if (!matters(event->change))
 		return 0;
-	int code = policies_follow(ns, table, &change, e);
+	int code = policies_follow(ns, event->table, &event->change, e);
 	if (code || !ns->store->o.merge_format_2)
 		return code;
 	/* Only the first part of a large write could create the table. */
@@ -36,60 +43,6 @@ static int add(struct run *run, struct slice table, struct slice encoded, struct
 		return code;
 	code = merge_sql_run(ns, MERGE_SCHEMA_LOG_PUT, row, NULL, e);
 	return code ? code : merge_sql_run(ns, MERGE_SCHEMA_LOG_EXPIRE, &max, NULL, e);
-}
-
-/* The table's name and its change, if the planner has described the request. */
-static struct rd planned(const struct run *run)
-{
-	const struct sql_request *q = run->r->sql;
-
-	return rd_of(q->flags & SQL_DEFINE ? sql_first_statement(q).descriptor.access
-					   : slice_str(""));
-}
-
-int schema_log_add_planned(struct run *run, struct err *e)
-{
-	struct rd r = planned(run);
-	struct slice table = rd_bytes(&r);
-
-	return rd_ok(&r) ? add(run, table, rd_take(&r, rd_left(&r)), e) : 0;
-}
-
-static bool take_name(struct slice sql, size_t *at, char *ret_name)
-{
-	token_take(sql, at, "_ .");
-	return token_name(token_next(sql, at), true, ret_name, NAME_BYTES_MAX);
-}
-
-int schema_log_add_text(struct run *run, struct slice sql, struct err *e)
-{
-	char table[NAME_BYTES_MAX], from[NAME_BYTES_MAX] = "", to[NAME_BYTES_MAX] = "";
-	struct rd r = planned(run);
-	struct slice described = rd_bytes(&r);
-	struct buf change;
-	size_t at = 0;
-
-	if (!token_take(sql, &at, "ALTER TABLE") || !take_name(sql, &at, table) ||
-	    !(token_take(sql, &at, "RENAME") || token_take(sql, &at, "DROP")))
-		return 0;
-	token_take(sql, &at, "COLUMN");
-	bool of_table = token_follows(sql, at, "TO");
-	if ((!of_table && !take_name(sql, &at, from)) ||
-	    (token_take(sql, &at, "TO") && !take_name(sql, &at, to)))
-		return 0;
-	/* The planner's description lacks only the table's new name. */
-	if (described.n && !(of_table && slice_is(described, table)))
-		return 0;
-
-	buf_init(&change, SIZE_MAX);
-	table_change_begin(&change, false, slice_str(of_table ? to : ""));
-	if (!of_table)
-		column_change_put(&change, &(struct column_change){.from = slice_str(from),
-								   .to = slice_str(to)});
-	int code =
-		buf_ok(&change) ? add(run, slice_str(table), buf_slice(&change), e) : no_memory(e);
-	buf_done(&change);
-	return code;
 }
 
 /* --- reading --- */
@@ -108,7 +61,7 @@ static bool is_undone(const struct schema_log *log, const struct schema_event *e
 static int decode(struct schema_log *log, const struct namespace *ns, uint32_t n, struct err *e)
 {
 	struct rd r = rd_of(buf_slice(&log->bytes));
-	char name[NAME_BYTES_MAX];
+	char name[LOGGED_NAME_BYTES];
 
 	if (!buf_ok(&log->bytes) || !(log->events = calloc(n + 1, sizeof *log->events)))
 		return no_memory(e);

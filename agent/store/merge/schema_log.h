@@ -14,7 +14,7 @@
 #define DROVER_AGENT_STORE_MERGE_SCHEMA_LOG_H
 
 #include "agent/store/run/run.h"
-#include "common/mysql/table_change.h"
+#include "common/proto/table_event.h"
 
 #define SCHEMA_LOG_MAX 1000
 
@@ -34,10 +34,8 @@ struct schema_log {
 	struct buf bytes;
 };
 
-/* Logs what a transaction has changed, and makes the policies follow. Call the first once, and then
- * the second for each of its statements in the log. */
-int schema_log_add_planned(struct run *run, struct err *e);
-int schema_log_add_text(struct run *run, struct slice sql, struct err *e);
+/* Logs an event if it changes names or values, and makes the policies follow. */
+int schema_log_add(struct run *run, const struct table_event *event, struct err *e);
 
 /* Loads the schema, and the log unless it is loaded. */
 int schema_log_load(struct schema_log *log, struct namespace *ns, struct err *e);

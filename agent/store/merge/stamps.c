@@ -7,11 +7,8 @@
 #include "agent/store/schema/relations.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
-#include "common/sql_token.h"
 
 #include <stdlib.h>
-
-#define NAME_BYTES_MAX 512
 
 /* The transaction's records are read on their own, so they must define their tables again. */
 void stamps_watch(struct namespace *ns)
@@ -29,7 +26,6 @@ struct stamping {
 	bool has_receipt;
 	struct buf inserted;
 	uint64_t written;
-	bool defines;
 	bool was_restored;		       /* within MERGE_LIFETIME_US */
 	struct slice masks[RECORD_TABLES_MAX]; /* of each table's last update in a large write */
 	/* The previous record, if it deleted a row that is named by its INTEGER PRIMARY KEY. */
@@ -154,17 +150,15 @@ static int stamp_bulk(struct stamping *s, const struct record *r, struct err *e)
 	return code;
 }
 
-/* The log has MySQL's TRUNCATE as a statement, without its rows. */
-static int stamp_truncate(struct stamping *s, struct slice sql, struct err *e)
+static int stamp_events(struct stamping *s, struct rd events, struct err *e)
 {
-	char table[NAME_BYTES_MAX];
-	size_t at = 0;
+	struct table_event v;
+	int code = 0;
 
-	if (!token_take(sql, &at, "DELETE FROM") ||
-	    !token_name(token_next(sql, &at), false, table, sizeof table) ||
-	    token_next(sql, &at).kind != TOKEN_END)
-		return 0;
-	return put(s, slice_str(table), VERSION_ALL_ROWS, VERSION_GONE, e);
+	while (!code && table_event_next(&events, &v))
+		code = v.kind == TABLE_EMPTIED ? put(s, v.table, VERSION_ALL_ROWS, VERSION_GONE, e)
+					       : schema_log_add(s->run, &v, e);
+	return code;
 }
 
 static int stamp_records(struct stamping *s, struct slice payload, struct err *e)
@@ -177,11 +171,6 @@ static int stamp_records(struct stamping *s, struct slice payload, struct err *e
 		if (r.kind == RECORD_TABLE) {
 			s->masks[r.table_number] = slice_str("");
 			code = find_table(s, r.table->name, &tables[r.table_number], e);
-		} else if (r.kind == RECORD_TEXT && !temporary_is_defined(r.text)) {
-			s->defines = true;
-			code = schema_log_add_text(s->run, r.text, e);
-			if (!code)
-				code = stamp_truncate(s, r.text, e);
 		} else if (r.table && tables[r.table_number]) {
 			code = s->ns->capture.large
 				       ? stamp_bulk(s, &r, e)
@@ -193,7 +182,7 @@ static int stamp_records(struct stamping *s, struct slice payload, struct err *e
 	return code ? code : put_deleted(s, e);
 }
 
-static int stamp_all(struct stamping *s, struct slice last, struct err *e)
+static int stamp_all(struct stamping *s, struct slice last, struct slice events, struct err *e)
 {
 	struct large_write *large = s->ns->capture.large;
 	int64_t restore[2] = {0};
@@ -203,12 +192,12 @@ static int stamp_all(struct stamping *s, struct slice last, struct err *e)
 		return e->code;
 	s->was_restored = restore[0] && (uint64_t)restore[0] + MERGE_LIFETIME_US > s->ns->hlc_us;
 
-	int code = schema_log_add_planned(s->run, e);
+	int code = stamp_events(s, rd_of(events), e);
 	for (uint32_t i = 0, n = large_write_count(large); i < n && !code; i++)
 		code = stamp_records(s, large_write_read(large, i), e);
 	if (!code)
 		code = stamp_records(s, last, e);
-	if (!code && s->defines)
+	if (!code && events.n)
 		code = policies_expire(s->ns, e);
 	return code || !s->written ? code : versions_expire(s->ns, s->written, e);
 }
@@ -225,7 +214,7 @@ static void copy_records(const struct run *run, struct buf *copy)
 	record_put_end(copy, slice_of("", 1));
 }
 
-int stamps_add(struct run *run, struct err *e)
+int stamps_add(struct run *run, struct slice events, struct err *e)
 {
 	struct namespace *ns = run->ns;
 	struct capture *k = &ns->capture;
@@ -263,10 +252,10 @@ int stamps_add(struct run *run, struct err *e)
 		s->version =
 			(struct version){.time_us = versions_time(ns->hlc_us, ns->store->wall_us),
 					 .writer = k->large ? VERSION_BY_BULK : VERSION_BY_CLUSTER};
-		s->written = s->deleted_from.n = s->defines = 0;
+		s->written = s->deleted_from.n = 0;
 		buf_init(&s->key, SIZE_MAX);
 		k->mode = CAPTURE_ROWS;
-		code = stamp_all(s, buf_slice(&copy), e);
+		code = stamp_all(s, buf_slice(&copy), events, e);
 		if (!code && s->has_receipt && buf_ok(&s->inserted))
 			code = executed_put_receipt(run, buf_slice(&s->inserted), e);
 		k->mode = CAPTURE_OFF;

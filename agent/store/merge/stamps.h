@@ -13,6 +13,7 @@
 
 /* Call it before a transaction's first record, and stamps_add() after its last. */
 void stamps_watch(struct namespace *ns);
-int stamps_add(struct run *run, struct err *e);
+/* `events`: the transaction's (common/proto/table_event.h). */
+int stamps_add(struct run *run, struct slice events, struct err *e);
 
 #endif

@@ -39,29 +39,28 @@ static int read_key(struct draft *d, const char *index, struct err *e)
 	return index_key_read(&d->key, &d->indexer, index, d->result.rowid, e);
 }
 
-static int create_index(struct draft *d, struct connection *c, struct slice text, struct err *e)
+static int create_index(struct draft *d, struct connection *c, struct slice text, const char *name,
+			struct err *e)
 {
-	char name[SCRIPT_NAME_MAX];
-
-	script_index_of(text, name);
 	int code = c == &d->scratch ? read_key(d, name, e) : 0;
+
 	return code == 0 ? run_text(c, text, e) : code < 0 ? code : 0;
 }
 
 /* The old rows need not satisfy the old table's checks, but the new ones must. */
 static int run_script(struct draft *d, struct connection *c, struct err *e)
 {
-	char name[SCRIPT_NAME_MAX];
+	struct logged_sql s;
 	int code = connection_exec(c, "PRAGMA ignore_check_constraints=OFF", e);
 
 	if (!code && d->script->keeps_indexes && d->source.indexes)
 		code = connection_exec(c, d->source.indexes, e);
 	for (struct rd r = rd_of(d->script->statements); !code && rd_left(&r);) {
 		struct slice text = rd_bytes(&r);
-		enum script_kind kind = script_kind_of(text, name);
-		if (kind == SCRIPT_CREATE_INDEX)
-			code = create_index(d, c, text, e);
-		else if (d->script->copies || kind == SCRIPT_CHECK)
+		logged_sql_read(text, &s);
+		if (s.verb == LOGGED_CREATE_INDEX)
+			code = create_index(d, c, text, s.object, e);
+		else if (d->script->copies || s.verb == LOGGED_SELECT)
 			code = run_text(c, text, e);
 	}
 	return code ? code : connection_exec(c, "PRAGMA ignore_check_constraints=ON", e);

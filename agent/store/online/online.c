@@ -162,10 +162,11 @@ static void note_row(struct change *c, const struct record *rec)
  * detects those. */
 static bool invalidates(const struct change *c, struct slice text)
 {
-	char name[SCRIPT_NAME_MAX];
+	struct logged_sql s;
 
-	return !c->script.vacuums && script_kind_of(text, name) != SCRIPT_DROP_INDEX &&
-	       is_table(c, slice_str(name));
+	logged_sql_read(text, &s);
+	return !c->script.vacuums && s.verb != LOGGED_CREATE_TRIGGER &&
+	       is_table(c, slice_str(s.table));
 }
 
 uint64_t store_online_request(const struct sql_request *q)

@@ -1,6 +1,7 @@
 #include "agent/store/online/request.h"
 
 #include "agent/store/namespace/state.h"
+#include "agent/store/online/candidate.h"
 #include "agent/store/online/swap.h"
 #include "agent/store/run/define.h"
 #include "agent/store/run/numbering.h"
@@ -29,7 +30,7 @@ static bool may_be_online(const struct namespace *ns, const struct store_request
 {
 	return ns->store->o.online_rows && r->change != CHANGE_ON_WRITER &&
 	       !(r->sql->flags & SQL_DEFINE && r->user) && r->sql->mode != SQL_READ &&
-	       script_find_table(r->sql, ret_table) && !temporary_is(slice_str(ret_table));
+	       candidate_find_table(r->sql, ret_table) && !temporary_is(slice_str(ret_table));
 }
 
 bool online_is_vacuum(const struct sql_request *q)
@@ -37,7 +38,7 @@ bool online_is_vacuum(const struct sql_request *q)
 	struct sql_statement first = sql_first_statement(q);
 
 	return first.descriptor.kind ? first.descriptor.kind == SQL_KIND_VACUUM
-				     : first.text.n && script_is_vacuum(first.text);
+				     : first.text.n && candidate_is_vacuum(first.text);
 }
 
 static void clear_script(struct store_request *r)

@@ -18,8 +18,8 @@
 #include "agent/store/run/run.h"
 
 struct online_run {
-	char table[SCRIPT_NAME_MAX]; /* "": the request is an ordinary one */
-	const struct draft *draft;   /* NULL: the trial */
+	char table[LOGGED_NAME_BYTES]; /* "": the request is an ordinary one */
+	const struct draft *draft;     /* NULL: the trial */
 	struct buf
 		checks; /* the texts of foreign key checks, each with its NUL, for the new table */
 };

@@ -1,147 +1,40 @@
 #include "agent/store/online/script.h"
 
+#include "common/mysql/marks.h"
 #include "common/proto/merge.h"
-#include "agent/store/schema/text.h"
-#include "common/proto/legacy.h"
 #include "common/proto/record.h"
-#include "common/sql_token.h"
 
-#include <string.h>
-#include <strings.h>
-
-/* Every statement is looked at, and most are recognised by their first letter. */
-static bool is_common(struct slice text)
+static bool is_unrelated(enum logged_verb verb)
 {
-	int first = text.n ? text.p[0] | 0x20 : 0;
-
-	return first == 'i' || first == 'u' || first == 'r' || first == 's';
+	return verb == LOGGED_CREATE_VIEW || verb == LOGGED_DROP_VIEW ||
+	       verb == LOGGED_CREATE_TRIGGER || verb == LOGGED_DROP_TRIGGER;
 }
 
-/* [IF [NOT] EXISTS] [schema.]name */
-static void take_name(struct slice text, size_t *at, char *ret_name)
+static bool is_allowed(enum logged_verb verb)
 {
-	if (token_take(text, at, "IF")) {
-		token_take(text, at, "NOT");
-		token_take(text, at, "EXISTS");
-	}
-	struct token name = token_next(text, at);
-	if (token_is_char(token_peek(text, *at), '.')) {
-		token_next(text, at);
-		name = token_next(text, at);
-	}
-	if (!token_name(name, true, ret_name, SCRIPT_NAME_MAX))
-		ret_name[0] = 0;
+	return verb != LOGGED_UNKNOWN && verb != LOGGED_CREATE_VIRTUAL && verb != LOGGED_PRAGMA &&
+	       verb != LOGGED_MAINTAIN;
 }
 
-static enum script_kind kind_of_object(struct slice text, size_t at, bool drops, char *ret_name)
+static bool is_by_row(enum logged_verb verb, struct slice text)
 {
-	if (token_take(text, &at, "TRIGGER") || token_take(text, &at, "VIEW"))
-		return SCRIPT_UNRELATED;
-	if (token_take(text, &at, "TABLE")) {
-		take_name(text, &at, ret_name);
-		return drops ? SCRIPT_DROP_TABLE : SCRIPT_CREATE_TABLE;
-	}
-	token_take(text, &at, "UNIQUE");
-	if (!token_take(text, &at, "INDEX"))
-		return SCRIPT_UNKNOWN;
-	take_name(text, &at, ret_name);
-	if (token_take(text, &at, "ON"))
-		take_name(text, &at, ret_name);
-	return drops ? SCRIPT_DROP_INDEX : SCRIPT_CREATE_INDEX;
-}
-
-void script_index_of(struct slice text, char ret_name[SCRIPT_NAME_MAX])
-{
-	size_t at = 0;
-
-	token_take(text, &at, "CREATE");
-	token_take(text, &at, "UNIQUE");
-	token_take(text, &at, "INDEX");
-	take_name(text, &at, ret_name);
-}
-
-/* … WHERE type = 'table' AND name = 'NAME' */
-static enum script_kind kind_of_replacement(struct slice text, char *ret_name)
-{
-	struct token type = {0}, name = {0};
-	size_t at = 0;
-
-	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;) {
-		if (t.kind == TOKEN_STRING) {
-			type = name;
-			name = t;
-		}
-	}
-	if (!slice_eq(type.text, slice_str("'table'")))
-		return SCRIPT_RENAME_INDEX;
-	if (!token_name(name, true, ret_name, SCRIPT_NAME_MAX))
-		ret_name[0] = 0;
-	return SCRIPT_REPLACE;
-}
-
-bool script_is_vacuum(struct slice text)
-{
-	size_t at = 0;
-
-	if (is_common(text) || !token_take(text, &at, "VACUUM"))
+	if (verb == LOGGED_INSERT && !slice_begins(text, MARK_BY_ROW))
 		return false;
-	token_take(text, &at, "main");
-	struct token t = token_next(text, &at);
-	return (token_is_char(t, ';') ? token_next(text, &at) : t).kind == TOKEN_END;
+	if (verb == LOGGED_INSERT || verb == LOGGED_UPDATE || verb == LOGGED_SELECT)
+		return !logged_sql_combines_rows(text);
+	return verb != LOGGED_DELETE && verb != LOGGED_TRUNCATE;
 }
 
-enum script_kind script_kind_of(struct slice text, char ret_name[SCRIPT_NAME_MAX])
+static bool copies(enum logged_verb verb)
 {
-	size_t at = 0;
-	struct token verb = token_next(text, &at);
-	enum script_kind kind;
-
-	ret_name[0] = 0;
-	if (define_replaces(text))
-		return kind_of_replacement(text, ret_name);
-	if (script_is_vacuum(text))
-		return SCRIPT_VACUUM;
-	if (token_is_word(verb, "SELECT"))
-		return SCRIPT_CHECK;
-	if (token_is_word(verb, "CREATE") || token_is_word(verb, "DROP"))
-		return kind_of_object(text, at, token_is_word(verb, "DROP"), ret_name);
-	if (token_is_word(verb, "ALTER") && token_take(text, &at, "TABLE")) {
-		take_name(text, &at, ret_name);
-		return token_take(text, &at, "DROP") ? SCRIPT_DROP_COLUMN : SCRIPT_ALTER_TABLE;
-	}
-
-	if (token_is_word(verb, "INSERT") && token_take(text, &at, "INTO"))
-		kind = SCRIPT_INSERT;
-	else if (token_is_word(verb, "DELETE") && token_take(text, &at, "FROM"))
-		kind = SCRIPT_DELETE;
-	else if (token_is_word(verb, "UPDATE"))
-		kind = SCRIPT_UPDATE;
-	else
-		return SCRIPT_UNKNOWN;
-	take_name(text, &at, ret_name);
-	return strcasecmp(ret_name, "sqlite_sequence") == 0 ? SCRIPT_SEQUENCE : kind;
-}
-
-static bool is_by_row(enum script_kind kind, struct slice text)
-{
-	if (kind == SCRIPT_INSERT)
-		return slice_begins(text, MARK_BY_ROW) &&
-		       !(token_occurs(text, "OVER") || token_occurs(text, "GROUP"));
-	if (kind == SCRIPT_UPDATE || kind == SCRIPT_CHECK)
-		return !(token_occurs(text, "OVER") || token_occurs(text, "GROUP"));
-	return kind != SCRIPT_DELETE;
-}
-
-static bool copies(enum script_kind kind)
-{
-	return kind != SCRIPT_CREATE_INDEX && kind != SCRIPT_DROP_INDEX && kind != SCRIPT_REPLACE &&
-	       kind != SCRIPT_SEQUENCE && kind != SCRIPT_CHECK;
+	return verb != LOGGED_CREATE_INDEX && verb != LOGGED_DROP_INDEX &&
+	       verb != LOGGED_REDEFINE && verb != LOGGED_SELECT;
 }
 
 bool script_decode(struct script *s, struct slice encoded)
 {
 	struct rd r = rd_of(encoded);
-	char name[SCRIPT_NAME_MAX];
+	struct logged_sql statement;
 	bool drops_table = false, needs_index = false;
 
 	*s = (struct script){.by_row = true};
@@ -151,18 +44,21 @@ bool script_decode(struct script *s, struct slice encoded)
 	s->statements = slice_of(encoded.p + encoded.n - rd_left(&r), rd_left(&r));
 	while (rd_left(&r)) {
 		struct slice text = rd_bytes(&r);
-		enum script_kind kind = rd_ok(&r) ? script_kind_of(text, name) : SCRIPT_UNKNOWN;
-		if (kind == SCRIPT_UNKNOWN)
+		logged_sql_read(text, &statement);
+		enum logged_verb verb = statement.verb;
+		if (!rd_ok(&r) || !is_allowed(verb))
 			return false;
-		s->vacuums |= kind == SCRIPT_VACUUM;
-		s->has_checks |= kind == SCRIPT_CHECK;
-		s->copies |= copies(kind);
-		s->builds |= kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN ||
-			     kind == SCRIPT_INSERT || kind == SCRIPT_UPDATE;
-		s->by_row &= is_by_row(kind, text);
-		drops_table |= kind == SCRIPT_DROP_TABLE;
+		if (logged_sql_writes_counters(&statement))
+			continue;
+		s->vacuums |= verb == LOGGED_VACUUM;
+		s->has_checks |= verb == LOGGED_SELECT;
+		s->copies |= copies(verb);
+		s->builds |= verb == LOGGED_CREATE_INDEX || verb == LOGGED_DROP_COLUMN ||
+			     verb == LOGGED_INSERT || verb == LOGGED_UPDATE;
+		s->by_row &= is_by_row(verb, text);
+		drops_table |= verb == LOGGED_DROP_TABLE;
 		needs_index |=
-			(kind == SCRIPT_DROP_INDEX || kind == SCRIPT_RENAME_INDEX) && !drops_table;
+			(verb == LOGGED_DROP_INDEX || verb == LOGGED_RENAME_INDEX) && !drops_table;
 	}
 	s->keeps_indexes = s->copies && (!drops_table || needs_index);
 	return true;
@@ -177,7 +73,7 @@ static bool is_for_merges(struct slice table)
 /* 1: the entry's next statement that belongs to a script; 0: the end; -1: it has other records. */
 static int next_statement(struct record_iter *it, bool *begun, struct slice *ret_text)
 {
-	char name[SCRIPT_NAME_MAX];
+	struct logged_sql s;
 	struct record rec;
 
 	while (record_next(it, &rec) == 1) {
@@ -185,10 +81,11 @@ static int next_statement(struct record_iter *it, bool *begun, struct slice *ret
 			*begun = true;
 		} else if (rec.kind == RECORD_TEXT) {
 			*ret_text = rec.text;
-			if (script_kind_of(rec.text, name) != SCRIPT_UNRELATED &&
-			    !is_for_merges(slice_str(name)))
+			logged_sql_read(rec.text, &s);
+			if (!is_unrelated(s.verb) && !is_for_merges(slice_str(s.table)))
 				return 1;
 		} else if (rec.kind != RECORD_END && rec.kind != RECORD_SEQUENCE &&
+			   rec.kind < RECORD_OPTIONAL &&
 			   !(rec.table && is_for_merges(rec.table->name))) {
 			return -1;
 		}
@@ -213,7 +110,7 @@ bool script_encode(struct buf *b, const char *table, struct slice payload)
 
 bool script_matches(const struct script *s, struct slice payload)
 {
-	char name[SCRIPT_NAME_MAX];
+	struct logged_sql statement;
 	struct record_iter it;
 	struct slice text;
 	bool begun = false;
@@ -222,83 +119,23 @@ bool script_matches(const struct script *s, struct slice payload)
 		return false;
 	for (struct rd r = rd_of(s->statements); rd_left(&r);) {
 		struct slice own = rd_bytes(&r);
-		if (script_kind_of(own, name) != SCRIPT_CHECK &&
+		logged_sql_read(own, &statement);
+		if (statement.verb != LOGGED_SELECT &&
 		    (next_statement(&it, &begun, &text) != 1 || !slice_eq(own, text)))
 			return false;
 	}
 	return next_statement(&it, &begun, &text) == 0;
 }
 
+static bool is_column(const void *column, struct slice name)
+{
+	return slice_is(name, column);
+}
+
 bool script_mentions(const struct script *s, const char *column)
 {
-	char name[SCRIPT_NAME_MAX];
-
-	for (struct rd r = rd_of(s->statements); rd_left(&r);) {
-		struct slice text = rd_bytes(&r);
-		size_t at = 0;
-		for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;)
-			if (token_name(t, true, name, sizeof name) && strcasecmp(name, column) == 0)
-				return true;
-	}
-	return strlen(column) >= SCRIPT_NAME_MAX;
-}
-
-/* The planner's definitions have one statement in each text. */
-static bool find_in_definition(const struct sql_request *q, char *ret_name)
-{
-	char name[SCRIPT_NAME_MAX];
-	struct sql_cursor cursor;
-	struct sql_statement s;
-	bool inserts = false;
-
-	sql_cursor_init(&cursor, q);
-	while (sql_cursor_next(&cursor, &s) == 1) {
-		if (!s.descriptor.kind)
-			legacy_statement_read(&s, q->flags, NULL);
-		enum script_kind kind = script_kind_of(s.text, name);
-		if (kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN ||
-		    kind == SCRIPT_DROP_TABLE) {
-			strcpy(ret_name, name);
-			return kind != SCRIPT_DROP_TABLE || inserts;
-		}
-		/* The store may have to write a default into rows that lack the column. */
-		if (kind == SCRIPT_REPLACE && !ret_name[0] &&
-		    !(s.descriptor.traits & TRAIT_SAME_DEFAULTS))
-			strcpy(ret_name, name);
-		inserts |= kind == SCRIPT_INSERT;
-	}
-	return ret_name[0] != 0;
-}
-
-/* Whether all statements of the text create or drop indexes, or drop columns. */
-static bool find_in_text(struct slice text, char *table)
-{
-	char name[SCRIPT_NAME_MAX];
-
-	for (size_t at = 0; token_peek(text, at).kind != TOKEN_END;) {
-		enum script_kind kind = script_kind_of(slice_from(text, at), name);
-		if (kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN)
-			strcpy(table, name);
-		else if (kind != SCRIPT_DROP_INDEX)
-			return false;
-		for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;)
-			if (token_is_char(t, ';'))
-				break;
-	}
-	return true;
-}
-
-bool script_find_table(const struct sql_request *q, char ret_name[SCRIPT_NAME_MAX])
-{
-	struct sql_cursor cursor;
-	struct sql_statement s;
-
-	ret_name[0] = 0;
-	if (q->flags & SQL_DEFINE)
-		return find_in_definition(q, ret_name);
-	sql_cursor_init(&cursor, q);
-	while (sql_cursor_next(&cursor, &s) == 1)
-		if (is_common(s.text) || !find_in_text(s.text, ret_name))
-			return false;
-	return ret_name[0] != 0;
+	for (struct rd r = rd_of(s->statements); rd_left(&r);)
+		if (logged_sql_mentions(rd_bytes(&r), is_column, column))
+			return true;
+	return strlen(column) >= LOGGED_NAME_BYTES;
 }

@@ -90,15 +90,6 @@ static int needs_rows(struct connection *c, const char *table, int64_t *ret_need
 }
 
 /* DELETE FROM name, and nothing else. */
-static bool is_whole(struct slice delete)
-{
-	size_t at = 0;
-
-	for (int i = 0; i < 3; i++)
-		token_next(delete, &at);
-	return token_next(delete, &at).kind == TOKEN_END;
-}
-
 /* `index` is NULL for the whole table. Returns 1 if it was moved. */
 static int move_if_large(struct connection *c, const char *table, const char *index,
 			 uint32_t large_rows, struct err *e)
@@ -122,19 +113,22 @@ static int move_if_large(struct connection *c, const char *table, const char *in
 
 int swap_before_drop(struct connection *c, struct slice text, uint32_t large_rows, struct err *e)
 {
-	char name[SCRIPT_NAME_MAX], *table = NULL;
-	enum script_kind kind = large_rows ? script_kind_of(text, name) : SCRIPT_UNKNOWN;
+	struct logged_sql s;
+	char *table = NULL;
 
-	if (kind == SCRIPT_DROP_TABLE || (kind == SCRIPT_DELETE && is_whole(text)))
-		return move_if_large(c, name, NULL, large_rows, e);
-	if (kind != SCRIPT_DROP_INDEX)
+	if (!large_rows)
+		return 0;
+	logged_sql_read(text, &s);
+	if (s.verb == LOGGED_DROP_TABLE || s.verb == LOGGED_TRUNCATE)
+		return move_if_large(c, s.table, NULL, large_rows, e);
+	if (s.verb != LOGGED_DROP_INDEX)
 		return 0;
 	int code = own_sql_string(c, &table, e,
 				  "SELECT tbl_name FROM sqlite_schema WHERE type = 'index' AND "
 				  "name = %Q COLLATE NOCASE",
-				  name);
+				  s.object);
 	if (!code && table)
-		code = move_if_large(c, table, name, large_rows, e);
+		code = move_if_large(c, table, s.object, large_rows, e);
 	sqlite3_free(table);
 	return code;
 }

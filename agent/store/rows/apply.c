@@ -6,6 +6,7 @@
 #include "agent/store/schema/gate.h"
 #include "agent/store/schema/listing.h"
 #include "agent/store/schema/relations.h"
+#include "agent/store/sqlite/object_ids.h"
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/prefetch.h"
@@ -508,6 +509,21 @@ static int apply_sequence(struct applier *a, const struct record *rec, struct er
 	return code ? mismatch(a, NULL, e) : 0;
 }
 
+/* A range is a row of drover_meta, with its ceiling in the column `applied`. */
+static int apply_range(struct applier *a, struct rd r, struct err *e)
+{
+	unsigned long long key = rd_u64(&r);
+	long long ceiling = (long long)rd_u64(&r);
+
+	if (!rd_end(&r) || key < RECORD_RANGE_KEY_MIN || key > INT64_MAX)
+		return err_set(e, ERR_CORRUPT, "cannot decode a range record");
+	return ceiling ? own_sql_run(a->connection, e,
+				     "REPLACE INTO main.drover_meta VALUES(%llu, %lld, 0, -2)", key,
+				     ceiling)
+		       : own_sql_run(a->connection, e, "DELETE FROM main.drover_meta WHERE id=%llu",
+				     key);
+}
+
 static int apply_record(struct applier *a, const struct record *rec, struct err *e)
 {
 	switch (rec->kind) {
@@ -523,25 +539,11 @@ static int apply_record(struct applier *a, const struct record *rec, struct err 
 		return apply_text(a, rec->text, e);
 	case RECORD_SEQUENCE:
 		return apply_sequence(a, rec, e);
+	case RECORD_SCHEMA:
+		return object_ids_follow(a->connection, rec->text, a->hlc_us, e);
 	default:
 		return 0;
 	}
-}
-
-/* A range is a row of drover_meta, with its ceiling in the column `applied`. */
-static int apply_table(struct applier *a, const struct record *rec, struct err *e)
-{
-	uint64_t key;
-	int64_t ceiling;
-	int code = apply_record(a, rec, e);
-
-	if (code || !record_table_is_range(rec->table, &key, &ceiling))
-		return code;
-	return ceiling ? own_sql_run(a->connection, e,
-				     "REPLACE INTO main.drover_meta VALUES(%llu, %lld, 0, -2)",
-				     (unsigned long long)key, (long long)ceiling)
-		       : own_sql_run(a->connection, e, "DELETE FROM main.drover_meta WHERE id=%llu",
-				     (unsigned long long)key);
 }
 
 /* Consecutive inserts into one table that have not been applied yet. */
@@ -694,14 +696,16 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 		if (rec.kind == RECORD_BEGIN) {
 			client = rec.client;
 			sequence = rec.sequence;
-			done.hlc_us = rec.hlc_us;
+			a->hlc_us = done.hlc_us = rec.hlc_us;
 		} else if (rec.kind == RECORD_END) {
 			if (dedup && client && sequence && !record_continues(&a->iter.head))
 				code = dedup_put(dedup, client, sequence, index, ordinal,
 						 rec.answer, e);
 			ordinal++;
 		} else if (rec.kind == RECORD_TABLE) {
-			code = apply_table(a, &rec, e);
+			code = apply_record(a, &rec, e);
+		} else if (rec.kind == RECORD_RANGE) {
+			code = apply_range(a, rd_of(rec.text), e);
 		} else {
 			code = a->reached ? a->reached(a->reached_ctx, done.rows, e) : 0;
 			if (!code && done.rows++ >= a->skip)

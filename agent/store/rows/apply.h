@@ -48,6 +48,7 @@ struct applier {
 	const struct sqlite_gate *gate; /* told of their requirements (schema/gate.h); or NULL */
 	uint64_t deleted;		/* rows; the owner resets it */
 	bool cold;			/* the last entry needed pages from the disk */
+	uint64_t hlc_us;		/* of the current transaction */
 	struct record_iter iter;
 	/* The last payload had a schema statement; also one that does not concern a session's
 	 * temporary table. */

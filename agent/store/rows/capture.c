@@ -2,6 +2,7 @@
 
 #include "agent/store/hints/word_index.h"
 #include "agent/store/rows/large_write.h"
+#include "agent/store/rows/old_values.h"
 #include "agent/store/rows/row_image.h"
 #include "agent/store/schema/absent.h"
 #include "agent/store/schema/conform.h"
@@ -10,6 +11,8 @@
 #include "agent/store/schema/suspended_keys.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
+#include "common/proto/origin.h"
+#include "common/proto/record_legacy.h"
 
 #include <assert.h>
 #include <math.h>
@@ -127,12 +130,12 @@ static bool get_old(struct capture *k, sqlite3 *db, int at, sqlite3_value **ret_
 static void mask_set(struct buf *b, size_t mask_at, uint32_t column)
 {
 	if (buf_ok(b))
-		b->data[mask_at + column / 8] |= (uint8_t)(1u << (column % 8));
+		record_mask_set(b->data + mask_at, column);
 }
 
 static size_t mask_begin(struct buf *b, uint32_t columns_n)
 {
-	size_t n = (columns_n + 7) / 8, at = b->len;
+	size_t n = RECORD_MASK_BYTES(columns_n), at = b->len;
 	uint8_t *to = buf_reserve(b, n);
 
 	if (to && n) {
@@ -167,7 +170,7 @@ static void put_old_image(struct capture *k, struct schema_table *t, int op)
 	if (k->failed)
 		return;
 	if (!row) {
-		k->failed = row_image_old(k->out, k->connection, t, k->stored_rowid, &k->err);
+		k->failed = row_image_old(k->out, k->connection, t, k->stored_rowid, NULL, &k->err);
 	} else if (op == SQLITE_DELETE) {
 		buf_append(k->out, row->before.data, row->before.len);
 		buf_done(&row->before);
@@ -284,31 +287,19 @@ static void check_types(struct capture *k, sqlite3 *db, const struct schema_tabl
 	}
 }
 
-/* Returns whether the row has changed at all. */
-static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, int64_t rowid,
-		       int64_t new_rowid)
+/* Sets the bits of the columns that the record needs, and returns whether there are any. */
+static bool find_changes(struct capture *k, sqlite3 *db, struct schema_table *t, uint8_t *mask,
+			 bool *changed)
 {
-	struct buf *b = k->out;
-	uint8_t number = table_number(k, t);
-	size_t before = b->len;
-	bool moved = t->rowid && rowid != new_rowid, any = moved, changed = moved;
+	bool any = *changed;
 
-	check_types(k, db, t);
-	record_put_row(b, RECORD_UPDATE | (moved ? RECORD_MOVED : 0), number);
-	if (has_images(k, t)) {
-		put_old_image(k, t, SQLITE_UPDATE);
-		put_new_image(k, t, SQLITE_UPDATE, t->columns_n);
-	}
-	put_key(k, db, t, rowid);
-	if (moved)
-		put_rowid(b, new_rowid);
-	size_t mask_at = mask_begin(b, t->columns_n);
+	memset(mask, 0, RECORD_MASK_BYTES(t->columns_n));
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const struct schema_column *column = &t->columns[i];
 		sqlite3_value *old, *new;
 		if (!get_old(k, db, column->at[HOOK_OLD], &old) ||
 		    !get_new(k, db, column->at[HOOK_UPDATED], &new))
-			return true;
+			return false;
 		old = schema_value(&t->columns[i], old);
 		struct value was = value_of_sqlite(old), is = value_of_sqlite(new);
 		/* The default may not be known, and the real may stand for an integer. */
@@ -319,16 +310,59 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		bool fills = k->keeps_unchanged && !any && i + 1 == t->columns_n;
 		if (!unknown && equal && !fills)
 			continue;
-		changed |= !equal;
-		mask_set(b, mask_at, i);
-		value_put(b, &is);
+		*changed |= !equal;
+		record_mask_set(mask, i);
 		any = true;
 	}
-	if (!any && buf_ok(b)) {
-		buf_cut(b, before);
+	return any;
+}
+
+/* Returns whether the row has changed at all. */
+static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, int64_t rowid,
+		       int64_t new_rowid)
+{
+	uint8_t number = table_number(k, t), mask[RECORD_MASK_BYTES(RECORD_COLUMNS_MAX)];
+	bool moved = t->rowid && rowid != new_rowid, changed = moved;
+	struct buf *b = k->out;
+	sqlite3_value *v;
+
+	check_types(k, db, t);
+	if (!find_changes(k, db, t, mask, &changed)) {
 		k->records--;
+		return false;
+	}
+	if (!has_images(k, t))
+		old_values_put(k, t, mask);
+	record_put_row(b, RECORD_UPDATE | (moved ? RECORD_MOVED : 0), number);
+	if (has_images(k, t)) {
+		put_old_image(k, t, SQLITE_UPDATE);
+		put_new_image(k, t, SQLITE_UPDATE, t->columns_n);
+	}
+	put_key(k, db, t, rowid);
+	if (moved)
+		put_rowid(b, new_rowid);
+	buf_append(b, mask, RECORD_MASK_BYTES(t->columns_n));
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (record_mask_has(mask, i) &&
+		    get_new(k, db, t->columns[i].at[HOOK_UPDATED], &v)) {
+			struct value is = value_of_sqlite(v);
+			value_put(b, &is);
+		}
 	}
 	return changed;
+}
+
+static void put_delete(struct capture *k, sqlite3 *db, struct schema_table *t, int64_t rowid)
+{
+	uint8_t number = table_number(k, t);
+
+	k->deleted++;
+	if (!has_images(k, t))
+		old_values_put(k, t, NULL);
+	record_put_row(k->out, RECORD_DELETE, number);
+	if (has_images(k, t))
+		put_old_image(k, t, SQLITE_DELETE);
+	put_key(k, db, t, rowid);
 }
 
 static void entry(struct capture *k, struct schema_table *t, int64_t rowid)
@@ -344,7 +378,7 @@ static void entry(struct capture *k, struct schema_table *t, int64_t rowid)
 	*row = (struct capture_touched){.table = t, .rowid = rowid};
 	buf_init(&row->before, k->len_max);
 	if (has_images(k, t))
-		k->failed = row_image_old(&row->before, k->connection, t, rowid, &k->err);
+		k->failed = row_image_old(&row->before, k->connection, t, rowid, NULL, &k->err);
 	if (!buf_ok(&row->before))
 		fail(k, ERR_LIMIT, too_large(k), t->name);
 }
@@ -397,11 +431,7 @@ static void put_change(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		same = !put_update(k, db, t, rowid, new_rowid);
 		break;
 	default:
-		k->deleted++;
-		record_put_row(k->out, RECORD_DELETE, table_number(k, t));
-		if (has_images(k, t))
-			put_old_image(k, t, op);
-		put_key(k, db, t, rowid);
+		put_delete(k, db, t, rowid);
 		break;
 	}
 	tally_row(&k->tally, db, op, new_rowid, same);
@@ -505,7 +535,10 @@ void capture_begin(struct capture *k, uint64_t hlc_us, uint64_t client, uint64_t
 
 void capture_user(struct capture *k, struct slice account)
 {
-	record_put_user(k->out, account);
+	if (!k->optional_items)
+		record_legacy_put_user(k->out, account);
+	else if (account.n)
+		record_put_optional(k->out, RECORD_USER, account);
 	k->numbered[RECORD_USER_TABLE] = NULL;
 	k->items_at = k->out->len;
 }
@@ -523,6 +556,16 @@ void capture_text(struct capture *k, struct slice sql)
 	}
 	if (!k->failed && !temporary)
 		k->failed = held_check_text(k->schema, sql, k->client, &k->err);
+}
+
+void capture_optional(struct capture *k, enum record_kind kind, struct slice content)
+{
+	assert(k->optional_items || kind == RECORD_ORIGIN);
+	if (k->optional_items)
+		record_put_optional(k->out, kind, content);
+	else
+		origin_put_legacy(content, k->out);
+	k->records++;
 }
 
 void capture_items(struct capture *k, struct slice items, uint64_t records)

@@ -52,6 +52,12 @@ struct capture {
 	struct schema *schema;
 	enum capture_mode mode;
 	bool whole;	     /* row records get images, except those of temporary tables */
+	bool optional_items; /* the log may have them (record.h) */
+	/* For old_values.h: up to which size of the transaction they are logged, of which table
+	 * unless that is NULL, and whether the current attempt has some. */
+	uint64_t old_until;
+	const char *old_only_of;
+	bool has_old;
 	const char *dropped; /* CASCADES: the table whose own rows are not captured */
 	struct buf *out;
 	size_t start;		   /* of the payload in out */
@@ -119,6 +125,8 @@ void capture_begin(struct capture *k, uint64_t hlc_us, uint64_t client, uint64_t
 /* Directly after that: records who makes it, unless the account is empty. */
 void capture_user(struct capture *k, struct slice account);
 void capture_text(struct capture *k, struct slice sql);
+/* A RECORD_SCHEMA, or a RECORD_ORIGIN in the form that the log may have. */
+void capture_optional(struct capture *k, enum record_kind kind, struct slice content);
 /* Adds items copied from another payload, with the definitions of all tables that they name. */
 void capture_items(struct capture *k, struct slice items, uint64_t records);
 void capture_end(struct capture *k, struct slice answer);

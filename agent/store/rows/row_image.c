@@ -65,9 +65,14 @@ int row_image_reader(struct connection *c, struct schema_table *t, sqlite3_stmt 
 	return code;
 }
 
+static bool is_selected(const struct schema_table *t, const uint8_t *mask, uint32_t column)
+{
+	return !mask || (column < t->columns_n && record_mask_has(mask, column));
+}
+
 /* The hook is called before the table's own B-tree changes, so the row is still there. */
 static int put_reread(struct buf *b, struct connection *c, struct schema_table *t, int64_t rowid,
-		      struct err *e)
+		      const uint8_t *mask, struct err *e)
 {
 	int code = t->reread ? 0 : prepare_reread(c, t, e);
 
@@ -84,7 +89,8 @@ static int put_reread(struct buf *b, struct connection *c, struct schema_table *
 		rc = sqlite3_step(t->reread);
 	for (uint32_t i = 0; rc == SQLITE_ROW && i < t->columns_n + t->generated_n; i++) {
 		struct value value = value_of_column(t->reread, (int)i);
-		value_put(b, &value);
+		if (is_selected(t, mask, i))
+			value_put(b, &value);
 	}
 	if (rc == SQLITE_DONE)
 		code = err_set(e, ERR_UNSUPPORTED,
@@ -98,7 +104,7 @@ static int put_reread(struct buf *b, struct connection *c, struct schema_table *
 }
 
 int row_image_old(struct buf *b, struct connection *c, struct schema_table *t, int64_t rowid,
-		  struct err *e)
+		  const uint8_t *mask, struct err *e)
 {
 	size_t start = b->len;
 
@@ -106,6 +112,8 @@ int row_image_old(struct buf *b, struct connection *c, struct schema_table *t, i
 		struct schema_column *column = &t->columns[i];
 		struct value value;
 		sqlite3_value *v;
+		if (!is_selected(t, mask, i))
+			continue;
 		if (sqlite3_preupdate_old(c->db, column->at[HOOK_OLD], &v) != SQLITE_OK)
 			return unreadable(t, e);
 		int code = complete(t, column, v, &value, e);
@@ -115,7 +123,7 @@ int row_image_old(struct buf *b, struct connection *c, struct schema_table *t, i
 			bool internal = c->internal;
 			buf_cut(b, start);
 			c->internal = true;
-			code = put_reread(b, c, t, rowid, e);
+			code = put_reread(b, c, t, rowid, mask, e);
 			c->internal = internal;
 			return code;
 		}

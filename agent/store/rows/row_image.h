@@ -20,9 +20,9 @@
 
 /* Converts a value from the hook that the row does not lack. */
 struct value row_image_value(const struct schema_column *column, sqlite3_value *v);
-/* Appends the whole row that is being updated or deleted. */
+/* Appends the row that is being updated or deleted: the columns in `mask`, or with NULL all. */
 int row_image_old(struct buf *b, struct connection *c, struct schema_table *t, int64_t rowid,
-		  struct err *e);
+		  const uint8_t *mask, struct err *e);
 /* Appends the new row of SQLITE_INSERT or SQLITE_UPDATE, from column `first` on. */
 int row_image_new(struct buf *b, struct connection *c, struct schema_table *t, int op,
 		  uint32_t first, struct err *e);

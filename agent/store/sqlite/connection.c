@@ -5,6 +5,7 @@
 #include "agent/store/functions/functions.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/integrity.h"
+#include "agent/store/sqlite/object_ids.h"
 #include "agent/store/sqlite/interpreter.h"
 #include "agent/store/sqlite/layer.h"
 #include "agent/store/sqlite/meter.h"
@@ -184,7 +185,7 @@ static int open_held(struct connection *c, const struct connection_options *o, s
 	if (o->statement_ms_max)
 		sqlite3_progress_handler(c->db, PROGRESS_OPS, progress, c);
 	if (set_pragmas(c, o, e) || functions_register(c->db, e) || interpreter_open(c, e) ||
-	    require_register(c, e) || integrity_register(c, e) ||
+	    require_register(c, e) || integrity_register(c, e) || object_ids_register(c, e) ||
 	    statement_cache_init(&c->cache, o->statements_max, e))
 		goto fail;
 	return 0;

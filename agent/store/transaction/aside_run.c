@@ -1,4 +1,5 @@
 #include "agent/store/namespace/state.h"
+#include "agent/store/rows/old_values.h"
 #include "agent/store/run/attempt.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/overlay.h"
@@ -25,7 +26,7 @@ static void capture_into(struct aside *a, struct namespace *ns)
 	struct capture *k = &ns->capture;
 
 	capture_go_on(k, &a->records, 0, a->o.entry_bytes_max);
-	capture_set_whole(k, a->o.whole_rows);
+	capture_set_whole(k, a->o.format.whole_rows);
 	k->namespace = ns->id;
 	if (a->records.len == 0) {
 		capture_begin(k, clock_wall_us(), 0, 0);
@@ -45,6 +46,7 @@ static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 	run.step = a->step;
 	a->guards.ns = ns;
 	capture_into(a, ns);
+	old_values_begin(&ns->capture, &a->o, r);
 	ns->connection.over = &a->over;
 	numbering_add(&ns->numbering, &a->skipped, NULL);
 	generated_begin(&run);

@@ -2,6 +2,7 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/rows/large_write.h"
+#include "agent/store/rows/old_values.h"
 #include "agent/store/run/attempt.h"
 #include "agent/store/run/budget.h"
 #include "agent/store/transaction/aside.h"
@@ -233,6 +234,7 @@ static void go_on(struct transaction *t, const struct store_request *r, uint64_t
 	k->items_at = t->items_at;
 	k->len_max = large_records_max(t, r);
 	k->large = t->parts;
+	old_values_begin(k, &t->ns->store->o, r);
 	capture_end_full_part(k);
 }
 
@@ -402,12 +404,13 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	steps_watch(&run);
 	ns->connection.statement_ms_max = attempt_ms_max(&ns->store->o, r->sql);
 	int code = attempt(&run, fresh);
-	bool full = code == ERR_LIMIT && ns->capture.failed == code;
+	bool ran = !code, full = code == ERR_LIMIT && ns->capture.failed == code;
 	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	if (!code)
 		code = r->status = budget_admit_step(&run, &r->err);
 	if (!code)
 		code = r->status = settle(t, &run, &suspects, &r->err);
+	bool too_large = full || (ran && code == ERR_LIMIT);
 	if (!code)
 		code = r->status = take_locks(t, &run, guards_n, &r->err);
 	if (!code) {
@@ -421,7 +424,9 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	ns->capture.write_set = NULL;
 	ns->capture.large = NULL;
 	t->used_ms = clock_mono_ms();
-	*ret_again = run.needs_all || (full && r->status == ERR_LIMIT && large_begin(t, r));
+	*ret_again = run.needs_all ||
+		     (too_large && r->status == ERR_LIMIT &&
+		      ((full && large_begin(t, r)) || old_values_give_up(&ns->capture, r)));
 	if (large_write_status(t->parts, &r->err)) { /* its earlier records are lost too */
 		r->status = r->err.code = ERR_CONFLICT;
 		*ret_again = false;

@@ -13,6 +13,10 @@
  * for it: each request drops the triggers and creates them again, so other clients never see them
  * missing. Triggers that only maintain a full-text or other virtual table always run.
  *
+ * Tables and columns are matched by their permanent ids, so they may have been renamed. Where the
+ * file's ids mean nothing in the namespace, or an object was dropped and created again, they are
+ * matched by name.
+ *
  * A table that was dropped is created again, with its indexes and triggers.
  *
  * Threads: one.
@@ -22,6 +26,8 @@
 
 #include "console/data/backup/content.h"
 #include "console/data/backup/retype.h"
+
+#include <jansson.h>
 
 /* Size of the encoded rows. Writing them blocks all other writers, for about 0.4 s on two busy
  * cores. */
@@ -40,10 +46,13 @@ struct copy_rows_reference {
 };
 
 struct copy_rows_table {
-	char *name;
+	char *name, *file_name;
+	int64_t id; /* that both sides have; 0: its columns are matched by name */
 	bool is_gone;
-	struct texts columns; /* columns that both sides have, without generated ones */
-	size_t *keys;	      /* positions in columns; none: whole rows are compared */
+	bool is_uncertain;	   /* they are matched by name, and the two lists differ */
+	struct texts columns;	   /* columns that both sides have, without generated ones */
+	struct texts file_columns; /* the same, as the file calls them */
+	size_t *keys;		   /* positions in columns; none: whole rows are compared */
 	size_t keys_n;
 	struct texts added;    /* only the namespace has them: rows get their default */
 	struct texts dropped;  /* columns that only the file has: their values are left out */
@@ -82,6 +91,8 @@ struct copy_rows {
 	struct texts virtual_tables; /* they are not compared */
 	struct texts lost_views;     /* and routines, that the namespace lacks */
 	struct texts live_tables, live_virtual_tables;
+	json_t *file_ids, *live_ids;
+	bool has_ids; /* the two are comparable */
 	struct caller *caller;
 	struct buf body;
 };
@@ -108,6 +119,14 @@ int copy_rows_look(struct copy_rows *m, struct copy_rows_table *t, copy_rows_tak
 /* Private: passes on t->columns of each row in the namespace. */
 int copy_rows_each_live(const struct copy_rows *m, const struct copy_rows_table *t,
 			content_take *take, void *ctx, struct err *e);
+/* Private: copy_rows_names.c. `file` and `live` list each side's tables, or the table's columns.
+ * The second function sets t->name and t->id. The third returns NULL if the column is gone. */
+int copy_rows_read_ids(struct copy_rows *m, struct err *e);
+int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
+			 struct copy_rows_table *t, struct err *e);
+const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_rows_table *t,
+				  const struct texts *file, const struct texts *live,
+				  const char *name);
 
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e);
 void texts_done(struct texts *t);

@@ -38,11 +38,11 @@ static struct slice row_at(const struct look *l, size_t i)
 	return slice_of(l->rows.data + l->at[i], l->at[i + 1] - l->at[i]);
 }
 
-static void put_columns(struct buf *b, const struct copy_rows_table *t, const char *before)
+static void put_columns(struct buf *b, const struct texts *columns, const char *before)
 {
-	for (size_t i = 0; i < t->columns.n; i++) {
+	for (size_t i = 0; i < columns->n; i++) {
 		buf_printf(b, "%s%s", i ? "," : "", before);
-		db_quote(b, t->columns.at[i]);
+		db_quote(b, columns->at[i]);
 	}
 }
 
@@ -65,7 +65,7 @@ static void put_question(struct look *l, size_t n)
 		buf_printf(&l->sql, ")");
 	}
 	buf_printf(&l->sql, ") SELECT k.n,");
-	put_columns(&l->sql, t, "t.");
+	put_columns(&l->sql, &t->columns, "t.");
 	buf_printf(&l->sql, " FROM drover_keys k CROSS JOIN ");
 	db_quote(&l->sql, t->name);
 	buf_printf(&l->sql, " t ON ");
@@ -353,9 +353,9 @@ int copy_rows_look(struct copy_rows *m, struct copy_rows_table *t, copy_rows_tak
 	buf_init(&l->sql, SQL_BYTES_MAX);
 	l->params = calloc(l->n_max * (t->keys_n + 1) + 1, sizeof *l->params);
 	buf_printf(&l->sql, "SELECT ");
-	put_columns(&l->sql, t, "");
+	put_columns(&l->sql, &t->file_columns, "");
 	buf_printf(&l->sql, " FROM ");
-	db_quote(&l->sql, t->name);
+	db_quote(&l->sql, t->file_name);
 	if (!l->params || !buf_ok(&l->sql))
 		rc = err_set(e, ERR_NOMEM, "no memory to compare table %s", t->name);
 	if (!rc)

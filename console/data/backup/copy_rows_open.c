@@ -140,27 +140,43 @@ static int take_text(void *ctx, const struct value *v, struct err *e)
 	return add_value(ctx, &v[0], e);
 }
 
+/* Goes by the order of the namespace's columns. */
+static int pair_columns(const struct copy_rows *m, struct copy_rows_table *t,
+			const struct texts *file, const struct columns *live, struct err *e)
+{
+	const char **sources = calloc(live->all.n + 1, sizeof *sources);
+	int rc = sources ? 0 : err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
+
+	for (size_t i = 0; i < file->n && !rc; i++) {
+		const char *now = copy_rows_find_column(m, t, file, &live->all, file->at[i]);
+		if (now)
+			sources[texts_find(&live->all, now)] = file->at[i];
+		else if (texts_find(&live->generated, file->at[i]) == live->generated.n)
+			rc = texts_add(&t->dropped, file->at[i], strlen(file->at[i]), e);
+		t->is_uncertain |= !t->id && texts_find(&live->all, file->at[i]) != i;
+	}
+	for (size_t i = 0; i < live->all.n && !rc; i++) {
+		const char *column = live->all.at[i];
+		rc = texts_add(sources[i] ? &t->columns : &t->added, column, strlen(column), e);
+		if (!rc && sources[i])
+			rc = texts_add(&t->file_columns, sources[i], strlen(sources[i]), e);
+	}
+	free(sources);
+	return rc;
+}
+
 static int match_columns(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	struct columns live = {0}, file = {0};
-	struct value name = value_text(slice_str(t->name));
+	struct value name = value_text(slice_str(t->file_name));
 	int rc = each(m, t, COLUMNS, take_column, &live, e);
 
 	if (!rc && live.keys.n == 0)
 		rc = each(m, t, UNIQUE, take_text, &live.keys, e);
 	if (!rc)
 		rc = each_local(m, COLUMNS, &name, take_column, &file, e);
-	for (size_t i = 0; i < live.all.n && !rc; i++) {
-		const char *column = live.all.at[i];
-		bool both = texts_find(&file.all, column) < file.all.n;
-		rc = texts_add(both ? &t->columns : &t->added, column, strlen(column), e);
-	}
-	for (size_t i = 0; i < file.all.n && !rc; i++) {
-		const char *column = file.all.at[i];
-		if (texts_find(&live.all, column) == live.all.n &&
-		    texts_find(&live.generated, column) == live.generated.n)
-			rc = texts_add(&t->dropped, column, strlen(column), e);
-	}
+	if (!rc)
+		rc = pair_columns(m, t, &file.all, &live, e);
 	if (!rc && t->columns.n == 0)
 		rc = err_set(e, ERR_REFUSED,
 			     "table %s has no column in common with the table in the file",
@@ -254,9 +270,10 @@ static int take_kind(void *ctx, const struct value *v, struct err *e)
 
 static int match_rules(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
-	struct value name = value_text(slice_str(t->name));
+	struct value name = value_text(slice_str(t->name)),
+		     file_name = value_text(slice_str(t->file_name));
 	struct texts sql = {0}, without_default = {0};
-	int rc = each_local(m, DEFINITION, &name, take_text, &sql, e);
+	int rc = each_local(m, DEFINITION, &file_name, take_text, &sql, e);
 
 	if (!rc)
 		rc = each_live(m, DEFINITION, &name, take_text, &sql, e);
@@ -265,8 +282,8 @@ static int match_rules(struct copy_rows *m, struct copy_rows_table *t, struct er
 	if (!rc && sql.n == 2)
 		rc = copy_rows_rules_new(&t->rules, t, sql.at[0], sql.at[1], &without_default, e);
 	if (!rc && t->rules)
-		rc = retype_new(&t->retype, &t->rules->old, &t->rules->now, t->columns.at,
-				t->columns.n, e);
+		rc = retype_new(&t->retype, &t->rules->old, &t->rules->now, t->file_columns.at,
+				t->columns.at, t->columns.n, e);
 	texts_done(&without_default);
 	texts_done(&sql);
 	return rc;
@@ -460,6 +477,8 @@ int copy_rows_open(struct copy_rows *m, const struct copy_rows_options *o, struc
 		rc = choose(m, &have, &names, e);
 	if (!rc)
 		rc = each_live(m, TABLES, NULL, take_name, &live, e);
+	if (!rc)
+		rc = copy_rows_read_ids(m, e);
 	m->live_tables = live.tables;
 	m->live_virtual_tables = live.virtual_ones;
 	if (!rc && !o->names_n) {
@@ -472,9 +491,9 @@ int copy_rows_open(struct copy_rows *m, const struct copy_rows_options *o, struc
 		rc = err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
 	for (size_t i = 0; i < names.n && !rc; i++) {
 		struct copy_rows_table *t = &m->tables[m->tables_n++];
-		t->name = names.at[i];
+		t->file_name = names.at[i];
 		names.at[i] = NULL;
-		rc = define(m, t, e);
+		rc = copy_rows_find_table(m, &have.tables, t, e) ? e->code : define(m, t, e);
 	}
 	if (!rc)
 		rc = sort(m, e);
@@ -500,9 +519,10 @@ void copy_rows_done(struct copy_rows *m)
 		free(t->references);
 		free(t->keys);
 		free(t->name);
+		free(t->file_name);
 		struct texts *const all[] = {&t->columns,  &t->added,	      &t->dropped,
 					     &t->triggers, &t->trigger_names, &t->makes,
-					     &t->indexing};
+					     &t->indexing, &t->file_columns};
 		for (size_t k = 0; k < sizeof all / sizeof all[0]; k++)
 			texts_done(all[k]);
 	}
@@ -511,6 +531,8 @@ void copy_rows_done(struct copy_rows *m)
 	texts_done(&m->lost_views);
 	texts_done(&m->live_tables);
 	texts_done(&m->live_virtual_tables);
+	json_decref(m->file_ids);
+	json_decref(m->live_ids);
 	caller_free(m->caller);
 	buf_done(&m->body);
 	*m = (struct copy_rows){0};

@@ -14,7 +14,7 @@ static int drop_own(sqlite3 *db, struct err *e)
 	struct buf sql;
 	int rc = db_prepare(db,
 			    "SELECT name FROM sqlite_schema WHERE type = 'table'"
-			    " AND name LIKE 'drover\\_%' ESCAPE '\\'",
+			    " AND name LIKE 'drover\\_%' ESCAPE '\\' AND name <> 'drover_backup'",
 			    &stmt, e),
 	    more;
 
@@ -47,12 +47,10 @@ int finish_file(const char *path, const struct stamp *stamp, bool check, struct 
 	if (!rc)
 		rc = db_exec(db,
 			     "PRAGMA journal_mode = DELETE; PRAGMA secure_delete = ON;"
-			     "PRAGMA foreign_keys = OFF; BEGIN",
+			     "PRAGMA foreign_keys = OFF; BEGIN; DROP TABLE IF EXISTS drover_backup",
 			     e);
-	if (!rc)
-		rc = drop_own(db, e);
-	if (!rc)
-		rc = stamp_write(db, stamp, e);
+	if (!rc && (stamp_write(db, stamp, e) || stamp_write_ids(db, e) || drop_own(db, e)))
+		rc = e->code;
 	if (!rc)
 		rc = db_exec(db, "COMMIT", e);
 	if (!rc && check)

@@ -40,7 +40,7 @@ static bool is_same(const struct my_type *a, const struct my_type *b)
 }
 
 int retype_new(struct retype **ret_retype, const struct my_table *old, const struct my_table *now,
-	       char *const *columns, size_t columns_n, struct err *e)
+	       char *const *old_columns, char *const *columns, size_t columns_n, struct err *e)
 {
 	struct retype *r = calloc(1, sizeof *r + columns_n * sizeof *r->columns);
 	bool changed = false;
@@ -49,7 +49,7 @@ int retype_new(struct retype **ret_retype, const struct my_table *old, const str
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
 	buf_init(&r->room, 2u * SQL_REQUEST_BYTES_MAX);
 	for (size_t i = 0; now->columns_n && i < columns_n; i++) {
-		struct change c = {type_of(old, columns[i]), type_of(now, columns[i])};
+		struct change c = {type_of(old, old_columns[i]), type_of(now, columns[i])};
 		if (!is_same(&c.from, &c.to)) {
 			r->columns[i] = c;
 			changed = true;

@@ -14,11 +14,11 @@
 struct my_table;
 struct retype;
 
-/* A table's definition in the backup and now, which must outlive the result, and the names of the
- * columns that are restored. *ret_retype is NULL if the table has no MySQL definition or is
+/* A table's definition in the backup and now, which must outlive the result, and the names that the
+ * restored columns have in each. *ret_retype is NULL if the table has no MySQL definition or is
  * unchanged. ERR_NOMEM */
 int retype_new(struct retype **ret_retype, const struct my_table *old, const struct my_table *now,
-	       char *const *columns, size_t columns_n, struct err *e);
+	       char *const *old_columns, char *const *columns, size_t columns_n, struct err *e);
 void retype_free(struct retype *r);
 
 /* Converts *v; the result is valid until the next call. Returns false, with *v unchanged, if the

@@ -1,5 +1,7 @@
 #include "console/data/backup/stamp.h"
 
+#include "common/proto/object_id.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -97,6 +99,36 @@ int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e)
 		rc = db_step(stmt, e);
 	sqlite3_finalize(stmt);
 	return rc;
+}
+
+static bool has_column(sqlite3 *db, const char *table, const char *column)
+{
+	return sqlite3_table_column_metadata(db, NULL, table, column, NULL, NULL, NULL, NULL,
+					     NULL) == SQLITE_OK;
+}
+
+int stamp_write_ids(sqlite3 *db, struct err *e)
+{
+	if (!has_column(db, "drover_meta", "hlc"))
+		return 0;
+	return db_exec(db,
+		       "ALTER TABLE drover_backup ADD COLUMN object_ids TEXT;"
+		       "UPDATE drover_backup SET object_ids = (" OBJECT_IDS_QUERY ")",
+		       e);
+}
+
+int stamp_read_ids(sqlite3 *db, json_t **ret_ids, struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+
+	if (!has_column(db, "drover_backup", "object_ids"))
+		return 0;
+	int rc = db_prepare(db, "SELECT object_ids FROM drover_backup WHERE object_ids NOTNULL",
+			    &stmt, e);
+	if (!rc && (rc = db_step(stmt, e)) == 1)
+		*ret_ids = json_loads((const char *)sqlite3_column_text(stmt, 0), 0, NULL);
+	sqlite3_finalize(stmt);
+	return rc < 0 ? rc : 0;
 }
 
 bool stamp_is_loading(const struct stamp *s)

@@ -10,6 +10,8 @@
 #include "console/data/backup/db.h"
 #include "console/data/feed/moment.h"
 
+#include <jansson.h>
+
 struct stamp {
 	char cluster_id[CONF_ID_MAX];
 	char namespace[SQL_NAMESPACE_MAX];
@@ -24,6 +26,11 @@ struct stamp {
 /* If the file is not a drover backup, *ret_there is false and *ret_stamp stays as it is. */
 int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err *e);
 int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e);
+/* The permanent ids (common/proto/object_id.h) are the column object_ids. This copies them there
+ * from drover_meta, if the file has that table. */
+int stamp_write_ids(sqlite3 *db, struct err *e);
+/* *ret_ids stays as it is if the file has none. */
+int stamp_read_ids(sqlite3 *db, json_t **ret_ids, struct err *e);
 
 /* Whether the namespace's import was unfinished. */
 bool stamp_is_loading(const struct stamp *s);

@@ -45,10 +45,16 @@ int log_page_fetch(struct client *c, const struct log_page_request *r, struct bu
 	wire_varint(&request, r->n);
 	wire_varint(&request, PAGE_BYTES);
 	wire_varint(&request, r->wait_ms);
+	size_t legacy_len = request.len;
+	wire_u8(&request, true); /* it reads optional items */
 	for (int tries = 0; tries < TRIES; tries++) {
 		buf_clear(body);
 		rc = client_rpc(c, r->node, RPC_WAL, buf_slice(&request), r->wait_ms + ANSWER_MS,
 				body, e);
+		if (rc == ERR_INVALID && request.len > legacy_len) { /* a release up to 0.4.0 */
+			buf_cut(&request, legacy_len);
+			continue;
+		}
 		if (rc != ERR_CLOSED && rc != ERR_UNREACHABLE)
 			break;
 		if (client_conn(c, r->node))

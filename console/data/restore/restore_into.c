@@ -67,13 +67,13 @@ static int find_ambiguous_keys(sqlite3 *db, const struct copy_rows_table *t, str
 	if (!t->keys_n || t->is_gone)
 		return 0;
 	sqlite3_str *s = sqlite3_str_new(db);
-	sqlite3_str_appendf(s, "SELECT 1 FROM \"%w\"", t->name);
+	sqlite3_str_appendf(s, "SELECT 1 FROM \"%w\"", t->file_name);
 	for (size_t k = 0; k < t->keys_n; k++)
 		sqlite3_str_appendf(s, " %s \"%w\" IS NULL", k ? "OR" : "WHERE",
-				    t->columns.at[t->keys[k]]);
+				    t->file_columns.at[t->keys[k]]);
 	for (size_t k = 0; k < t->keys_n; k++)
 		sqlite3_str_appendf(s, "%s \"%w\"", k ? "," : " GROUP BY",
-				    t->columns.at[t->keys[k]]);
+				    t->file_columns.at[t->keys[k]]);
 	sqlite3_str_appendall(s, " HAVING count(*) > 1");
 	char *sql = sqlite3_str_finish(s);
 	int rc = sql ? db_int(db, sql, &found, e) : err_set(e, ERR_NOMEM, "out of memory");
@@ -113,6 +113,22 @@ static void warn_of_gaps(struct into *i)
 }
 
 /* Tells the user what to know about the tables that will change. */
+static void tell_names(const struct copy_rows_table *t)
+{
+	if (strcmp(t->name, t->file_name) != 0)
+		fprintf(stderr, "drover restore: table %s is now called %s\n", t->file_name,
+			t->name);
+	for (size_t c = 0; c < t->columns.n; c++)
+		if (strcasecmp(t->columns.at[c], t->file_columns.at[c]) != 0)
+			fprintf(stderr, "drover restore: column %s of %s is now called %s\n",
+				t->file_columns.at[c], t->name, t->columns.at[c]);
+	if (t->is_uncertain)
+		fprintf(stderr,
+			"drover restore: the columns of %s have changed, and are matched by name, "
+			"because the file does not show which were renamed\n",
+			t->name);
+}
+
 static void tell_notes(const struct into *i)
 {
 	char names[300];
@@ -123,6 +139,7 @@ static void tell_notes(const struct into *i)
 			fprintf(stderr,
 				"drover restore: table %s no longer exists and %s be recreated\n",
 				t->name, i->o->cli->dry_run ? "would" : "will");
+		tell_names(t);
 		if (t->missing == 0)
 			continue;
 		put_list(&t->added, names, sizeof names);

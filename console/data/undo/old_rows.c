@@ -1,93 +1,40 @@
 #include "console/data/undo/old_rows.h"
 
+#include "common/array.h"
+#include "common/sqlite/column.h"
 #include "console/cluster/control/cleanup.h"
 #include "console/data/backup/db.h"
 #include "console/data/repository/download.h"
+#include "console/data/undo/undo.h"
 
 #include <errno.h>
 #include <limits.h>
 #include <sys/stat.h>
 
-/* A qualified name cannot be taken for a string if the column is missing. */
-static void put_column(struct buf *sql, const struct undo_table *t, uint32_t column)
+#define DIRECTORY "%s/before"
+
+static int no_memory(struct err *e)
 {
-	buf_put_text(sql, "t.");
-	db_quote(sql, t->columns[column].name);
+	return err_set(e, ERR_NOMEM, "no memory for the old rows");
 }
 
-static int prepare(sqlite3 *db, const struct undo_table *t, sqlite3_stmt **ret_stmt, struct err *e)
+static int explain_refusal(const struct undo *u, struct err *e)
 {
-	struct buf sql;
-
-	buf_init(&sql, SIZE_MAX);
-	for (uint32_t i = 0; i < t->width; i++) {
-		buf_put_text(&sql, i ? "," : "SELECT ");
-		if (t->columns[i].kind == UNDO_COLUMN_GENERATED)
-			buf_put_text(&sql, "NULL");
-		else
-			put_column(&sql, t, i);
-	}
-	buf_put_text(&sql, " FROM ");
-	db_quote(&sql, t->name);
-	buf_put_text(&sql, " t");
-	for (uint32_t i = 0; !t->truncated && i < t->identity.n; i++) {
-		buf_put_text(&sql, i ? " AND " : " WHERE ");
-		put_column(&sql, t, t->identity.columns[i]);
-		buf_put_text(&sql, "=?");
-	}
-	int rc = buf_ok(&sql) ? db_prepare(db, buf_str(&sql), ret_stmt, e)
-			      : err_set(e, ERR_NOMEM, "no memory for a statement");
-	buf_done(&sql);
-	return rc;
+	err_wrap(e, "neither the log nor a continuous backup has the old values");
+	struct err why = *e;
+	return err_set(e, ERR_REFUSED, "%s. %s", why.text,
+		       u->logs_old_values
+			       ? "The log lacks those of TRUNCATE, of very large writes, and of "
+				 "writes to a nearly full disk"
+			       : "With the namespace option UNDO = 'ON', the log has those of "
+				 "future writes");
 }
 
-static int store(struct undo *u, struct undo_row *row, sqlite3_stmt *stmt, struct err *e)
+static int open_backup(struct old_rows *o, struct err *e)
 {
-	struct undo_table *t = row->table;
-
-	for (uint32_t i = 0; i < t->width; i++)
-		t->old[i] = (struct undo_cell){t->columns[i].kind != UNDO_COLUMN_GENERATED,
-					       db_column(stmt, (int)i)};
-	row->old = undo_encode(&u->old, t, t->old);
-	return undo_store(u, row, e);
-}
-
-static int complete(struct undo *u, struct undo_row *row, sqlite3_stmt *stmt, struct err *e)
-{
-	const struct undo_table *t = row->table;
-	int rc = 0;
-
-	undo_plan_cells(row);
-	sqlite3_reset(stmt);
-	for (uint32_t i = 0; i < t->identity.n && !rc; i++)
-		rc = db_bind(stmt, (int)i + 1, &t->old[t->identity.columns[i]].value, e);
-	if (!rc && (rc = db_step(stmt, e)) == 1)
-		return store(u, row, stmt, e);
-	return rc ? rc
-		  : err_set(e, ERR_CORRUPT,
-			    "the backup lacks a row of %s that the transaction has changed; run "
-			    "'drover backup verify'",
-			    t->name);
-}
-
-static int read_table(struct undo *u, sqlite3 *db, struct undo_table *t, struct err *e)
-{
-	struct undo_row row = {.table = t, .verb = UNDO_INSERT};
-	sqlite3_stmt *stmt = NULL;
-	int rc = prepare(db, t, &stmt, e);
-
-	while (!rc && t->truncated && (rc = db_step(stmt, e)) == 1)
-		rc = store(u, &row, stmt, e);
-	while (!rc && !t->truncated &&
-	       (rc = undo_plan_next(u->plan, UNDO_OPEN_STATES, &row, e)) == 1)
-		rc = row.table == t && row.verb != UNDO_DELETE ? complete(u, &row, stmt, e) : 0;
-	sqlite3_finalize(stmt);
-	return rc;
-}
-
-static int download(struct undo *u, const char *dir, struct err *e)
-{
-	const struct download_options o = {
+	char dir[PATH_MAX], path[PATH_MAX + SQL_NAMESPACE_MAX + 4];
+	struct undo *u = o->u;
+	const struct download_options options = {
 		.dir = dir,
 		.until = {.seq = u->position.seq, .tx = u->position.tx, .before = true},
 		.only = u->namespace,
@@ -95,29 +42,184 @@ static int download(struct undo *u, const char *dir, struct err *e)
 		.incarnation = u->log.nodes.incarnation,
 		.quiet = true};
 
+	if (o->db)
+		return 0;
+	u->from_backup = true;
+	buf_init(&o->definition, SIZE_MAX);
+	snprintf(dir, sizeof dir, DIRECTORY, u->scratch);
+	snprintf(path, sizeof path, "%s/%s.db", dir, u->namespace);
 	if (mkdir(dir, 0700) < 0)
 		return err_sys(e, ERR_IO, errno, "cannot create %s", dir);
 	progress_end(&u->progress);
-	int rc = download_run(u->cli, &o, e);
-	if (rc == ERR_REFUSED)
-		return err_wrap(e, "neither the log nor a continuous backup has the old values");
-	return rc ? err_wrap(e, "cannot read the old values from the backup") : 0;
+	int rc = download_run(u->cli, &options, e);
+	if (rc)
+		return rc == ERR_REFUSED
+			       ? explain_refusal(u, e)
+			       : err_wrap(e, "cannot read the old values from the backup");
+	return db_open_read(path, &o->db, e) ? e->code : db_exec(o->db, "BEGIN", e);
 }
 
-int old_rows_read(struct undo *u, struct err *e)
+void old_rows_done(struct old_rows *o)
 {
-	char dir[PATH_MAX], path[PATH_MAX + SQL_NAMESPACE_MAX + 4];
-	sqlite3 *db = NULL;
+	char dir[PATH_MAX];
 
-	snprintf(dir, sizeof dir, "%s/before", u->scratch);
-	snprintf(path, sizeof path, "%s/%s.db", dir, u->namespace);
-	int rc = download(u, dir, e);
-	if (!rc && !(rc = db_open_read(path, &db, e)))
-		rc = db_exec(db, "BEGIN", e);
-	for (uint32_t i = 0; i < u->tables.n && !rc; i++)
-		if (u->tables.all[i]->changed)
-			rc = read_table(u, db, u->tables.all[i], e);
-	sqlite3_close(db);
-	cleanup_remove(dir);
+	sqlite3_finalize(o->find);
+	sqlite3_close(o->db);
+	buf_done(&o->definition);
+	free(o->values);
+	snprintf(dir, sizeof dir, DIRECTORY, o->u->scratch);
+	if (o->db)
+		cleanup_remove(dir);
+}
+
+/* A qualified name cannot be taken for a string if the column is missing. */
+static void put_column(struct buf *sql, const char *before, struct slice name)
+{
+	buf_printf(sql, "%s t.", before);
+	buf_put_quoted(sql, '"', name);
+}
+
+/* Selects the rowid or NULL, and the columns, of all rows or of the one with a given key. */
+static int prepare(struct old_rows *o, const struct record_table *t, bool all, struct err *e)
+{
+	struct rd columns = t->columns, keys = t->keys;
+	struct buf sql;
+
+	buf_init(&sql, SIZE_MAX);
+	if (t->keys_n)
+		buf_put_text(&sql, "SELECT NULL");
+	else
+		put_column(&sql, "SELECT", t->rowid_name);
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		put_column(&sql, ",", rd_bytes(&columns));
+	buf_put_text(&sql, " FROM ");
+	buf_put_quoted(&sql, '"', t->name);
+	buf_put_text(&sql, " t");
+	for (uint32_t i = 0; !all && (i == 0 || i < t->keys_n); i++) {
+		put_column(&sql, i ? " AND" : " WHERE",
+			   t->keys_n ? record_table_column(t, (uint32_t)rd_varint(&keys))
+				     : t->rowid_name);
+		buf_put_text(&sql, "=?");
+	}
+	sqlite3_finalize(o->find);
+	o->find = NULL;
+	free(o->values);
+	o->values = calloc(t->columns_n + 1, sizeof *o->values);
+	int rc = buf_ok(&sql) && o->values ? db_prepare(o->db, buf_str(&sql), &o->find, e)
+					   : no_memory(e);
+	buf_done(&sql);
+	return rc;
+}
+
+/* Returns 1 with the columns of the next row in o->values, or 0. */
+static int next_row(struct old_rows *o, struct err *e)
+{
+	int found = db_step(o->find, e);
+
+	for (int i = 1; found == 1 && i < sqlite3_column_count(o->find); i++)
+		o->values[i - 1] = db_column(o->find, i);
+	return found;
+}
+
+int old_rows_complete(struct old_rows *o, struct change_line *l, struct err *e)
+{
+	const struct record_table *t = l->record->table;
+	struct value rowid = value_int(l->record->rowid);
+	int rc = open_backup(o, e);
+
+	if (!rc && !slice_eq(buf_slice(&o->definition), t->definition)) {
+		buf_clear(&o->definition);
+		buf_append(&o->definition, t->definition.p, t->definition.n);
+		rc = prepare(o, t, false, e);
+	}
+	sqlite3_reset(o->find);
+	if (!rc && !t->keys_n)
+		rc = db_bind(o->find, 1, &rowid, e);
+	for (uint32_t i = 0; i < t->keys_n && !rc; i++)
+		rc = db_bind(o->find, (int)i + 1, &l->values[i].value, e);
+	if (rc || (rc = next_row(o, e)) < 0)
+		return rc;
+	l->before = o->values;
+	return rc ? 0
+		  : err_set(e, ERR_CORRUPT,
+			    "the backup lacks a row of %.*s that the transaction has changed; run "
+			    "'drover backup verify'",
+			    (int)t->name.n, (const char *)t->name.p);
+}
+
+/* The stored columns, each with its place in the primary key, and whether it is the rowid. */
+static const char columns_query[] =
+	"SELECT name, iif(wr, pk, 0), pk AND NOT EXISTS(SELECT 1 FROM pragma_index_list(?1) WHERE "
+	"origin = 'pk') FROM pragma_table_info(?1), (SELECT wr FROM pragma_table_list(?1)) ORDER "
+	"BY cid";
+
+static bool has_name(char *const *names, uint32_t n, const char *name)
+{
+	while (n > 0 && strcasecmp(names[n - 1], name) != 0)
+		n--;
+	return n > 0;
+}
+
+/* Makes the definition that the log would have for the table. */
+static int define(struct old_rows *o, const char *table, struct buf *definition, struct err *e)
+{
+	size_t max = (size_t)sqlite3_limit(o->db, SQLITE_LIMIT_COLUMN, -1), hidden = 0;
+	char **names = calloc(max + 1, sizeof *names);
+	uint32_t *keys = calloc(max, sizeof *keys), n = 0, keys_n = 0;
+	sqlite3_stmt *stmt = NULL;
+	int rc = names && keys ? db_prepare(o->db, columns_query, &stmt, e) : no_memory(e);
+
+	if (!rc)
+		rc = db_bind(stmt, 1, &(struct value){.type = VALUE_TEXT, .s = slice_str(table)},
+			     e);
+	while (!rc && (rc = db_step(stmt, e)) == 1) {
+		char **name = sqlite3_column_int(stmt, 2) ? &names[max] : &names[n++];
+		if (sqlite3_column_int(stmt, 1)) {
+			keys[sqlite3_column_int(stmt, 1) - 1] = n - 1;
+			keys_n++;
+		}
+		rc = (*name = strdup((const char *)sqlite3_column_text(stmt, 0))) ? 0
+										  : no_memory(e);
+	}
+	while (!rc && hidden + 1 < ROWID_NAMES_N && has_name(names, n, rowid_names[hidden]))
+		hidden++;
+	if (!rc)
+		record_definition_put(definition, table, (const char *const *)names, n,
+				      keys_n	   ? NULL
+				      : names[max] ? names[max]
+						   : rowid_names[hidden],
+				      keys, keys_n);
+	for (size_t i = 0; names && i <= max; i++)
+		free(names[i]);
+	sqlite3_finalize(stmt);
+	free(names);
+	free(keys);
+	return rc;
+}
+
+int old_rows_each(struct old_rows *o, const struct change_line *l, const char *table,
+		  change_take_line *take, void *ctx, struct err *e)
+{
+	struct change_line row = *l;
+	struct record_table t;
+	struct record deleted = {.kind = RECORD_DELETE, .table = &t};
+	struct buf definition;
+
+	buf_init(&definition, SIZE_MAX);
+	int rc = open_backup(o, e) ? e->code : define(o, table, &definition, e);
+	if (!rc)
+		rc = buf_ok(&definition) && record_table_decode(buf_slice(&definition), &t)
+			     ? prepare(o, &t, true, e)
+			     : no_memory(e);
+	buf_clear(&o->definition);
+	row.record = &deleted;
+	row.table = slice_str(table);
+	row.before = o->values;
+	row.values_n = 0;
+	while (!rc && (rc = next_row(o, e)) == 1) {
+		deleted.rowid = deleted.new_rowid = sqlite3_column_int64(o->find, 0);
+		rc = take(ctx, &row, e);
+	}
+	buf_done(&definition);
 	return rc;
 }

@@ -2,8 +2,8 @@
 
 #include "common/clock.h"
 #include "common/json.h"
+#include "common/mysql/readable.h"
 #include "common/proto/user_shard.h"
-#include "common/sql_object.h"
 #include "console/text/cell.h"
 #include "console/text/display.h"
 #include "console/text/words.h"
@@ -24,13 +24,16 @@ static uint64_t left_of(const struct undo_counts *c)
 
 /* --- a row, as JSON --- */
 
-static void put_cell(struct buf *b, const char *column, const struct value *v)
+static void put_cell(struct buf *b, const struct undo_column *column, struct value stored)
 {
+	char digits[DECIMAL_TEXT_MAX];
+	const struct value v = readable_number(slice_str(column->type), stored, digits);
+
 	if (b->len && b->data[b->len - 1] != '{')
 		buf_put_text(b, ",");
-	json_put_text(b, slice_str(column));
+	json_put_text(b, slice_str(column->name));
 	buf_put_text(b, ":");
-	change_json_value(b, v);
+	change_json_value(b, &v);
 }
 
 /* The key is the one from before the transaction, unless that has inserted the row. */
@@ -42,7 +45,7 @@ static void put_key(struct buf *b, const struct undo_row *row)
 
 	buf_put_text(b, "{");
 	for (uint32_t i = 0; i < key->n; i++)
-		put_cell(b, t->columns[key->columns[i]].name, &cells[key->columns[i]].value);
+		put_cell(b, &t->columns[key->columns[i]], cells[key->columns[i]].value);
 	buf_put_text(b, "}");
 }
 
@@ -55,7 +58,7 @@ static void put_values(struct buf *b, const struct undo_row *row, const struct u
 	for (uint32_t i = 0; i < (updates ? t->width : t->content.n); i++) {
 		uint32_t column = updates ? i : t->content.columns[i];
 		if ((updates ? t->new : cells)[column].known)
-			put_cell(b, t->columns[column].name, &cells[column].value);
+			put_cell(b, &t->columns[column], cells[column].value);
 	}
 	buf_put_text(b, "}");
 }
@@ -153,6 +156,11 @@ static int print_counts(struct undo *u, FILE *f, const struct undo_table *t, str
 			      left_of(&c), c.states[UNDO_NOT_NEEDED]};
 	fputs("  ", f);
 	display_put(f, slice_str(t->name), SIZE_MAX);
+	if (strcmp(t->name, t->logged_name) != 0) {
+		fputs(" (then ", f);
+		display_put(f, slice_str(t->logged_name), SIZE_MAX);
+		fputs(")", f);
+	}
 	for (size_t i = 0; i < sizeof n / sizeof n[0]; i++) {
 		if (n[i]) {
 			fprintf(f, "%s%" PRIu64 " row%s %s", between, n[i], n[i] == 1 ? "" : "s",
@@ -161,6 +169,11 @@ static int print_counts(struct undo *u, FILE *f, const struct undo_table *t, str
 		}
 	}
 	fputs(between[0] == ':' ? ": no net change\n" : "\n", f);
+	for (struct rd r = rd_of(buf_slice(&t->dropped)); rd_left(&r);) {
+		fputs("    column ", f);
+		display_put(f, rd_bytes(&r), SIZE_MAX);
+		fputs(" was dropped since, so its old values cannot be restored\n", f);
+	}
 	return 0;
 }
 
@@ -192,6 +205,21 @@ int undo_show_plan(struct undo *u, FILE *f, struct err *e)
 	return rc;
 }
 
+static json_t *dropped_columns(const struct undo_tables *ts)
+{
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < ts->n; i++) {
+		for (struct rd r = rd_of(buf_slice(&ts->all[i]->dropped)); rd_left(&r);) {
+			struct slice name = rd_bytes(&r);
+			json_array_append_new(list,
+					      json_pack("{s:s,s:s%}", "table", ts->all[i]->name,
+							"column", name.p, name.n));
+		}
+	}
+	return list;
+}
+
 static int print_json(struct undo *u, const struct undo_counts *c, struct err *e)
 {
 	char time[CLOCK_TEXT_BYTES];
@@ -209,6 +237,7 @@ static int print_json(struct undo *u, const struct undo_counts *c, struct err *e
 			  (json_int_t)c->states[UNDO_NOT_NEEDED], "left", (json_int_t)left_of(c));
 	if (!head)
 		return err_set(e, ERR_NOMEM, "no memory for the result");
+	json_object_set_new(head, "dropped_columns", dropped_columns(&u->tables));
 	fputs("{", stdout);
 	json_dumpf(head, stdout, JSON_COMPACT | JSON_EMBED);
 	json_decref(head);
@@ -266,7 +295,7 @@ static void print_restore(const struct undo *u)
 static void print_dropped(const struct undo *u)
 {
 	const char *tables = (const char *)u->dropped.data, *definition = NULL;
-	char name[SQL_OBJECT_NAME_BYTES];
+	char name[LOGGED_NAME_BYTES];
 
 	for (size_t at = 0; at < u->dropped.len; at += strlen(tables + at) + 1) {
 		struct slice table = slice_str(tables + at);

@@ -8,16 +8,14 @@
 #include <math.h>
 #include <xxhash.h>
 
-#define NO_COLUMN UINT32_MAX
-
 /* The primary key is the rowid unless it has an index. That of a table with rowid ends with it. */
 static const char table_query[] =
 	"SELECT sql, (SELECT type = 'shadow' FROM pragma_table_list(m.name)), "
 	"(SELECT min(x.cid) < 0 FROM pragma_index_list(m.name) i, pragma_index_xinfo(i.name) x "
 	"WHERE i.origin = 'pk') FROM sqlite_schema m WHERE type = 'table' AND name = ?1 "
 	"COLLATE NOCASE";
-static const char columns_query[] =
-	"SELECT name, pk, hidden FROM pragma_table_xinfo(?1) ORDER BY cid";
+static const char columns_query[] = "SELECT name, pk, hidden, type, 'SELECT ' || dflt_value FROM "
+				    "pragma_table_xinfo(?1) ORDER BY cid";
 static const char foreign_query[] =
 	"SELECT seq, \"table\", \"from\", coalesce(\"to\", (SELECT name FROM "
 	"pragma_table_xinfo(f.\"table\") WHERE pk = f.seq + 1), '') FROM "
@@ -37,8 +35,14 @@ static void keys_free(struct undo_key *keys, uint32_t n)
 
 static void free_table(struct undo_table *t)
 {
-	for (uint32_t i = 0; i < t->width; i++)
+	for (uint32_t i = 0; i < t->width; i++) {
 		free(t->columns[i].name);
+		free(t->columns[i].type);
+		free(t->columns[i].default_query);
+	}
+	undo_shape_done(&t->shape);
+	buf_done(&t->dropped);
+	free(t->logged_name);
 	keys_free(t->foreign, t->foreign_n);
 	keys_free(t->referenced, t->referenced_n);
 	buf_done(&t->timestamps);
@@ -68,12 +72,12 @@ struct undo_table *undo_tables_find(const struct undo_tables *ts, struct slice n
 	return NULL;
 }
 
-static uint32_t column_of(const struct undo_table *t, struct slice name)
+uint32_t undo_table_column(const struct undo_table *t, struct slice name)
 {
 	for (uint32_t i = 0; i < t->width; i++)
 		if (slice_is(name, t->columns[i].name))
 			return i;
-	return NO_COLUMN;
+	return UNDO_NO_COLUMN;
 }
 
 static char *copy_of(struct slice s)
@@ -81,10 +85,15 @@ static char *copy_of(struct slice s)
 	return strndup(s.n ? (const char *)s.p : "", s.n);
 }
 
-static bool add_column(struct undo_table *t, struct slice name, enum undo_column_kind kind)
+static bool add_column(struct undo_table *t, struct slice name, struct slice type,
+		       struct value default_query, enum undo_column_kind kind)
 {
-	t->columns[t->width] = (struct undo_column){copy_of(name), kind};
-	return t->columns[t->width++].name;
+	bool has_default = default_query.type == VALUE_TEXT;
+	const struct undo_column c = {copy_of(name), copy_of(type),
+				      has_default ? copy_of(default_query.s) : NULL, kind};
+
+	t->columns[t->width++] = c;
+	return c.name && c.type && (c.default_query || !has_default);
 }
 
 static bool key_add(struct undo_key *k, uint32_t column)
@@ -135,13 +144,16 @@ static int take_columns(struct undo_tables *ts, struct undo_table *t, struct sql
 		struct slice name = value_get(&rows->values).s;
 		uint64_t place = (uint64_t)value_get(&rows->values).i;
 		bool generated = value_get(&rows->values).i;
+		struct slice type = value_get(&rows->values).s;
 		if (place && place < n) {
 			t->primary.columns[place - 1] = i;
 			t->primary.n++;
 		}
-		if (!add_column(t, name, generated ? UNDO_COLUMN_GENERATED : UNDO_COLUMN_PLAIN))
+		if (!add_column(t, name, type, value_get(&rows->values),
+				generated ? UNDO_COLUMN_GENERATED : UNDO_COLUMN_PLAIN))
 			return no_memory(e);
 	}
+	t->declared_n = t->width;
 	return 0;
 }
 
@@ -152,8 +164,8 @@ static int read_mysql_columns(struct undo_table *t, struct slice sql, struct err
 
 	int found = my_table_of_note(sql, slice_str(t->name), NULL, 0, &memory, &table, e);
 	for (uint32_t i = 0; found == 1 && i < table.columns_n; i++) {
-		uint32_t column = column_of(t, table.columns[i].name);
-		if (column == NO_COLUMN || t->columns[column].kind != UNDO_COLUMN_PLAIN)
+		uint32_t column = undo_table_column(t, table.columns[i].name);
+		if (column == UNDO_NO_COLUMN || t->columns[column].kind != UNDO_COLUMN_PLAIN)
 			continue;
 		if (table.columns[i].flags & (MY_STORED | MY_VIRTUAL)) {
 			t->columns[column].kind = UNDO_COLUMN_COMPUTED;
@@ -170,10 +182,12 @@ static bool add_hidden_rowid(struct undo_table *t)
 {
 	size_t i = 0;
 
-	while (i + 1 < ROWID_NAMES_N && column_of(t, slice_str(rowid_names[i])) != NO_COLUMN)
+	while (i + 1 < ROWID_NAMES_N &&
+	       undo_table_column(t, slice_str(rowid_names[i])) != UNDO_NO_COLUMN)
 		i++;
 	return key_add(&t->identity, t->width) &&
-	       add_column(t, slice_str(rowid_names[i]), UNDO_COLUMN_PLAIN);
+	       add_column(t, slice_str(rowid_names[i]), slice_str(""), value_null(),
+			  UNDO_COLUMN_PLAIN);
 }
 
 static int take_table(struct undo_tables *ts, struct undo_table *t, struct sql_result *rows,
@@ -208,10 +222,12 @@ static int load(struct undo_tables *ts, struct slice name, struct undo_table **r
 		return 0;
 	if (!ARRAY_GROW(ts->all, ts->n) || !(t = calloc(1, sizeof *t)))
 		return no_memory(e);
+	t->all = ts;
 	t->number = ts->n;
 	*ret_table = ts->all[ts->n++] = t;
 	buf_init(&t->timestamps, SIZE_MAX);
 	buf_init(&t->definition, SIZE_MAX);
+	buf_init(&t->dropped, SIZE_MAX);
 	t->name = copy_of(name);
 	return t->name ? query(ts, t, table_query, take_table, e) : no_memory(e);
 }
@@ -232,9 +248,9 @@ static int take_foreign_keys(struct undo_tables *ts, struct undo_table *t, struc
 		struct undo_table *parent;
 		if (load(ts, value_get(&rows->values).s, &parent, e))
 			return e->code;
-		uint32_t from = column_of(t, value_get(&rows->values).s);
-		uint32_t to = column_of(parent, value_get(&rows->values).s);
-		if (from == NO_COLUMN || to == NO_COLUMN)
+		uint32_t from = undo_table_column(t, value_get(&rows->values).s);
+		uint32_t to = undo_table_column(parent, value_get(&rows->values).s);
+		if (from == UNDO_NO_COLUMN || to == UNDO_NO_COLUMN)
 			return err_set(
 				e, ERR_REFUSED,
 				"table %s has a foreign key to %s, which is missing or lacks "
@@ -259,53 +275,6 @@ int undo_tables_add(struct undo_tables *ts, struct slice name, struct undo_table
 		return rc;
 	(*ret_table)->changed = true;
 	return query(ts, *ret_table, foreign_query, take_foreign_keys, e);
-}
-
-/* The rowid's place follows those of the columns. */
-static int find_places(struct undo_table *t, const struct record_table *logged, struct err *e)
-{
-	struct rd names = logged->columns;
-
-	if (slice_eq(buf_slice(&t->definition), logged->definition))
-		return 0;
-	free(t->places);
-	buf_clear(&t->definition);
-	buf_append(&t->definition, logged->definition.p, logged->definition.n);
-	if (!(t->places = calloc(logged->columns_n + 1, sizeof *t->places)))
-		return no_memory(e);
-	for (uint32_t i = 0; i < logged->columns_n; i++)
-		t->places[i] = column_of(t, rd_bytes(&names));
-	t->places[logged->columns_n] = logged->rowid_name.n ? t->identity.columns[0] : NO_COLUMN;
-	return 0;
-}
-
-static void set(struct undo_cell *row, uint32_t column, struct value v)
-{
-	if (column != NO_COLUMN)
-		row[column] = (struct undo_cell){true, v};
-}
-
-int undo_table_read(struct undo_table *t, const struct change_line *l, struct err *e)
-{
-	const struct record *r = l->record;
-
-	if (find_places(t, r->table, e))
-		return e->code;
-	uint32_t rowid = t->places[r->table->columns_n];
-	memset(t->before, 0, t->width * sizeof *t->before);
-	memset(t->written, 0, t->width * sizeof *t->written);
-	set(r->kind == RECORD_INSERT ? t->written : t->before, rowid, value_int(r->rowid));
-	if (r->kind == RECORD_UPDATE && r->new_rowid != r->rowid)
-		set(t->written, rowid, value_int(r->new_rowid));
-	for (size_t i = 0; i < l->values_n; i++) {
-		const struct record_value *v = &l->values[i];
-		set(v->key ? t->before : t->written, t->places[v->column], v->value);
-	}
-	for (uint32_t i = 0; l->before && i < r->table->columns_n; i++)
-		set(t->before, t->places[i], l->before[i]);
-	for (uint32_t i = 0; i < t->width; i++)
-		t->after[i] = t->written[i].known ? t->written[i] : t->before[i];
-	return 0;
 }
 
 bool undo_key_overlaps(const struct undo_key *k, const struct undo_cell *row)

@@ -6,9 +6,9 @@
 #ifndef DROVER_CONSOLE_DATA_UNDO_TABLES_H
 #define DROVER_CONSOLE_DATA_UNDO_TABLES_H
 
-#include "common/client.h"
-#include "common/proto/change.h"
-#include "common/proto/undo.h"
+#include "console/data/undo/shape.h"
+
+#define UNDO_NO_COLUMN UINT32_MAX
 
 enum undo_column_kind {
 	UNDO_COLUMN_PLAIN,
@@ -18,7 +18,8 @@ enum undo_column_kind {
 };
 
 struct undo_column {
-	char *name;
+	char *name, *type;
+	char *default_query; /* NULL: it has no default */
 	enum undo_column_kind kind;
 };
 
@@ -28,11 +29,14 @@ struct undo_key {
 };
 
 struct undo_table {
+	const struct undo_tables *all;
 	uint32_t number;
 	char *name;
 	bool exists, is_shadow;
-	bool changed, truncated; /* by the transaction */
+	bool changed;	   /* by the transaction */
+	char *logged_name; /* by which that knew it */
 	struct undo_column *columns;
+	uint32_t declared_n;
 	uint32_t width;		  /* with a hidden rowid */
 	struct undo_key identity; /* by which the log names a row */
 	struct undo_key primary;  /* n 0: none is declared */
@@ -40,14 +44,20 @@ struct undo_table {
 	struct undo_key *foreign, *referenced;
 	uint32_t foreign_n, referenced_n;
 	struct buf timestamps; /* as in struct undo_change */
-	/* From undo_table_read(): what is known of the row before and after, and what was written.
-	 */
+	/* From logged_rows_read(): what is known of the row before and after, and what was written;
+	 * a column whose old value does not fit its current type, or NULL; and as byte strings the
+	 * columns with old values that have been dropped. */
 	struct undo_cell *before, *after, *written;
+	const char *unfit;
+	struct buf dropped;
 	/* From undo_plan_cells(). */
 	struct undo_cell *old, *new;
 	struct undo_cell *scratch;
-	/* Private: the last definition from the log, and the columns that its values belong to. */
+	/* For logged_rows.c: the last definition from the log, the first event after it, and the
+	 * column of each slot of its shape. */
 	struct buf definition;
+	size_t shape_from;
+	struct undo_shape shape;
 	uint32_t *places;
 };
 
@@ -66,8 +76,7 @@ struct undo_table *undo_tables_find(const struct undo_tables *ts, struct slice n
 int undo_tables_add(struct undo_tables *ts, struct slice name, struct undo_table **ret_table,
 		    struct err *e);
 
-/* Reads a change of a row. Columns that the table no longer has are left out. */
-int undo_table_read(struct undo_table *t, const struct change_line *l, struct err *e);
+uint32_t undo_table_column(const struct undo_table *t, struct slice name); /* or UNDO_NO_COLUMN */
 
 /* Whether any of the key's cells is known; whether all are, and none is NULL. */
 bool undo_key_overlaps(const struct undo_key *k, const struct undo_cell *row);

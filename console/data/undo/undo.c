@@ -22,25 +22,68 @@ struct tx_position undo_position_of(const struct change_line *l)
 	return (struct tx_position){l->entry->index - (l->part ? l->part - 1 : 0), l->tx};
 }
 
+struct undo_walk undo_walk_of(const struct undo *u, const struct change_line *l, struct slice table)
+{
+	/* Only the first part has statements. */
+	return undo_walk_from(&u->history, undo_position_of(l),
+			      l->part > 1 ? UINT32_MAX : u->statements, table);
+}
+
 struct reading {
 	struct undo *u;
 	change_take_line *take;
 	void *ctx;
+	uint64_t tx; /* in the current entry */
 };
+
+static int take_line(void *ctx, const struct change_line *l, struct err *e)
+{
+	struct reading *r = ctx;
+
+	r->u->statements = (l->tx == r->tx ? r->u->statements : 0) + !l->record;
+	r->tx = l->tx;
+	return r->take(r->ctx, l, e);
+}
+
+/* The tables' definitions were read at the start, so they must not change afterwards. */
+static int add_history(struct undo *u, const struct log_entry *entry, struct err *e)
+{
+	size_t known = u->history.n;
+
+	u->history_seq++;
+	if (undo_history_add(&u->history, u->namespace_id, entry, e))
+		return e->code;
+	for (size_t i = known; i < u->history.n; i++) {
+		const struct undo_event *v = &u->history.events[i];
+		const struct undo_table *t = undo_tables_find(&u->tables, v->event.table);
+		if (!t && v->event.kind == TABLE_RENAMED)
+			t = undo_tables_find(&u->tables, v->event.change.new_name);
+		if (t && (t->changed || v->event.kind != TABLE_EMPTIED))
+			return err_set(e, ERR_REFUSED,
+				       "table %s was altered at %s, while the undo was running",
+				       t->name, tx_position_text(v->position).text);
+	}
+	return 0;
+}
 
 static int read_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
-	const struct reading *r = ctx;
+	struct reading *r = ctx;
 
 	if (!r->u->commits)
 		progress_tell(&r->u->progress, "reading the log: entry %" PRIu64, entry->index);
-	return change_walk_entry(r->u->walk, entry, r->take, r->ctx, e);
+	if (entry->index == r->u->history_seq && add_history(r->u, entry, e))
+		return e->code;
+	r->tx = 0;
+	return r->take ? change_walk_entry(r->u->walk, entry, take_line, r, e) : 0;
 }
 
 int undo_read_log(struct undo *u, uint64_t first, uint64_t last, change_take_line *take, void *ctx,
 		  struct err *e)
 {
-	return full_log_read(&u->log, first, last, read_entry, &(struct reading){u, take, ctx}, e);
+	struct reading r = {.u = u, .take = take, .ctx = ctx};
+
+	return full_log_read(&u->log, first, last, read_entry, &r, e);
 }
 
 struct slice undo_encode(struct buf *b, const struct undo_table *t, const struct undo_cell *row)
@@ -77,6 +120,7 @@ static int open_log(struct undo *u, const json_t *namespace, struct err *e)
 	u->sharded = user_shard_number(u->namespace) ||
 		     user_shard_count(json_field_text(namespace, "options"));
 	u->merges = merge_is_enabled(json_field_text(namespace, "options"));
+	u->logs_old_values = json_is_true(json_object_get(namespace, "undo"));
 	u->tables.namespace = u->namespace;
 	int rc = full_log_open(&u->log, u->cli, scope.group, u->scratch, e);
 	if (!rc && u->incarnation && u->incarnation != u->log.nodes.incarnation)
@@ -115,9 +159,8 @@ static int make_plan(struct undo *u, struct err *e)
 			       "the log of %s ends at %" PRIu64
 			       "; 'drover search wal' finds a transaction's position and database",
 			       u->namespace, latest);
-	/* The check comes before a download, which may take long. */
-	if (undo_read_original(u, e) || (u->from_backup && undo_check_later(u, latest, e)) ||
-	    undo_complete_original(u, e) || undo_read_later(u, latest, e))
+	if (undo_read_original(u, latest, e) || undo_complete_original(u, e) ||
+	    undo_read_later(u, latest, e))
 		return e->code;
 	return undo_rehearse(u, e);
 }
@@ -147,6 +190,7 @@ void undo_done(struct undo *u)
 	undo_plan_free(u->plan);
 	undo_tables_done(&u->tables);
 	caller_free(u->tables.caller);
+	undo_history_done(&u->history);
 	change_walk_free(u->walk);
 	full_log_done(&u->log);
 	buf_done(&u->dropped);

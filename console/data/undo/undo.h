@@ -4,10 +4,14 @@
  *   undo_later.c     follows each row through the rest of the log, and finds the conflicts
  *   undo_batches.c   sends the plan to the leader (agent/store/undo/undo_batch.h)
  *
+ * Every row from the log or the backup is first brought to its table's current shape
+ * (logged_rows.h), so the plan and the batches know only current names and formats.
+ *
  * Invariants:
  *   - A batch commits only after the log has been read up to the point at which its rows were
  *     locked, and has shown nothing new about them. The current values are never compared.
  *   - The log is read without a gap, and from one incarnation.
+ *   - A schema change of its tables while it runs ends it, before another batch commits.
  *   - Nothing is stored but the changed rows. The client id and sequence number of a batch say
  *     which transaction it undoes, so a repeated or concurrent run finds in the log what is done.
  *
@@ -34,10 +38,11 @@ struct undo {
 	/* From undo_open(): */
 	char namespace[SQL_NAMESPACE_MAX], user[ACCOUNT_MAX];
 	uint64_t namespace_id, time_us;
-	bool sharded;	  /* it is a user shard, or has some */
-	bool merges;	  /* replicas may have offline writes for it */
-	bool from_backup; /* some old values are */
-	bool atomic;	  /* one batch holds all that is pending */
+	bool sharded;	      /* it is a user shard, or has some */
+	bool merges;	      /* replicas may have offline writes for it */
+	bool logs_old_values; /* the namespace does, by now */
+	bool from_backup;     /* some old values are */
+	bool atomic;	      /* one batch holds all that is pending */
 	struct undo_tables tables;
 	struct undo_plan *plan;
 	/* After a refusal: the tables that it has dropped, each with its NUL, and whether another
@@ -49,6 +54,9 @@ struct undo {
 	/* Private: */
 	struct full_log log;
 	struct change_walk *walk;
+	struct undo_history history;
+	uint64_t history_seq; /* the next entry to add to it; 0: it is not being read yet */
+	uint32_t statements;  /* before the current change, in its transaction */
 	struct progress progress;
 	struct tx_position end; /* of the transaction */
 	uint64_t next_seq;	/* the first entry that undo_later.c has not read */
@@ -67,6 +75,7 @@ void undo_done(struct undo *u);
 
 /* Private: */
 
+#define UNDO_FINAL 0 /* an obstacle that never ends (undo_later.c) */
 /* A batch's client id begins with UNDO_CLIENT, and its sequence number with undo_tag(). */
 #define UNDO_CLIENT 0x756e646full
 #define UNDO_CLIENT_SHIFT 32
@@ -74,20 +83,22 @@ void undo_done(struct undo *u);
 uint64_t undo_tag(struct tx_position p);
 /* Where the change's transaction begins. */
 struct tx_position undo_position_of(const struct change_line *l);
-/* Passes the namespace's changes in these entries to take(). */
+/* Passes the namespace's changes in these entries to take(), which may be NULL. */
 int undo_read_log(struct undo *u, uint64_t first, uint64_t last, change_take_line *take, void *ctx,
 		  struct err *e);
+/* Begins the way of a table from the current change. */
+struct undo_walk undo_walk_of(const struct undo *u, const struct change_line *l,
+			      struct slice table);
 /* Replaces *b by the known cells. Call undo_store() afterwards, which checks the buffers. */
 struct slice undo_encode(struct buf *b, const struct undo_table *t, const struct undo_cell *row);
 int undo_store(struct undo *u, const struct undo_row *row, struct err *e);
 
-int undo_read_original(struct undo *u, struct err *e);
-/* Adds the old values and the claims. */
+/* Reads the transaction, and the schema changes up to the entry `latest`. */
+int undo_read_original(struct undo *u, uint64_t latest, struct err *e);
+/* Adds the claims. */
 int undo_complete_original(struct undo *u, struct err *e);
 /* Claims the keys of a row, after undo_plan_cells(). */
 int undo_add_claims(struct undo *u, const struct undo_row *row, struct err *e);
-/* Checks that the history up to this entry exists, and alters none of the tables. */
-int undo_check_later(struct undo *u, uint64_t seq, struct err *e);
 /* Reads on up to this entry. */
 int undo_read_later(struct undo *u, uint64_t seq, struct err *e);
 /* Checks that the leader would accept a batch. Returns its latest entry. */

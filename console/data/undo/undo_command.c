@@ -112,8 +112,10 @@ const struct command command_undo = {
 	.help = "reverse one committed transaction, and keep later writes",
 	.details =
 		"POSITION is SEQ or SEQ/TX, as 'drover search wal' shows it. The old values come "
-		"from the log if the database has FEED_ROWS = 'FULL', and otherwise from the "
-		"continuous backup. It shows what it would change, and asks. Triggers do not "
+		"from the log, unless the database has UNDO = 'OFF' or is older than release "
+		"0.5.0, and otherwise from the "
+		"continuous backup. They are converted if the table has been altered since. It "
+		"shows what it would change, and asks. Triggers do not "
 		"fire. Repeat the command to finish an interrupted undo. Exit code 3: some rows "
 		"were left alone, because of a later write or a constraint; 8: it was refused.",
 	.flags = flags,

@@ -11,20 +11,21 @@
  *   an insert with its key,    … deletes that row
  *   or with that of its parent
  *
- * Any other obstacle is FINAL. In doubt, a row is listed and left alone.
+ * Any other obstacle is UNDO_FINAL. In doubt, a row is listed and left alone.
  */
 #include "console/data/undo/undo.h"
 
-#include "common/sql_change.h"
+#include "console/data/undo/logged_rows.h"
 
 #include <xxhash.h>
 
 #define OBSTACLES_MAX 16 /* after so many, the conflict is final */
-#define FINAL 0
 
 struct later {
 	struct undo *u;
 	struct undo_table *t;
+	const struct change_line *line;
+	struct undo_walk walk;
 	struct tx_position position;
 	enum record_kind kind;
 	uint64_t tag;
@@ -107,7 +108,7 @@ static int lose_key(struct later *c, enum undo_claim kind, struct undo_row *row,
 		conflict(c, row, "has taken its key", "");
 	else
 		conflict(c, row, "has replaced the row that it refers to in ", c->t->name);
-	add_obstacle(c, row, c->kind == RECORD_INSERT ? tagged(c->tag, rival) : FINAL);
+	add_obstacle(c, row, c->kind == RECORD_INSERT ? tagged(c->tag, rival) : UNDO_FINAL);
 	int rc = undo_plan_claim(c->u->plan, UNDO_CLAIM_RIVAL, rival, row->id, e);
 	return rc ? rc : undo_store(c->u, row, e);
 }
@@ -204,6 +205,9 @@ static int take_delete(struct later *c, struct undo_row *row, struct err *e)
 	undo_cells_get(row->old, t->scratch, t->width);
 	undo_cells_add(row->new, t->scratch, t->width);
 	undo_cells_add(row->later, t->scratch, t->width);
+	for (uint32_t i = 0; i < t->width; i++)
+		if (t->before[i].known)
+			t->scratch[i] = t->before[i];
 	uint64_t obstacle = tagged(c->tag, undo_key_hash(&t->content, t->scratch));
 	if (undo_plan_claim(c->u->plan, UNDO_CLAIM_DELETED, obstacle, row->id, e))
 		return e->code;
@@ -236,7 +240,7 @@ static int take_own_insert(struct later *c, struct err *e)
 
 	while ((rc = undo_plan_take_claim(c->u->plan, UNDO_CLAIM_CONTENT, hash, &row, e)) == 1)
 		if (row.state < UNDO_DONE)
-			return not_needed(c, &row, FINAL, e);
+			return not_needed(c, &row, UNDO_FINAL, e);
 	return rc;
 }
 
@@ -289,7 +293,7 @@ static int take_reversal(struct later *c, struct err *e)
 	}
 	while (!rc && (rc = undo_plan_take_claim(u->plan, UNDO_CLAIM_FREED, hash, &row, e)) == 1) {
 		bool is_open = row.state < UNDO_DONE;
-		add_obstacle(c, &row, FINAL);
+		add_obstacle(c, &row, UNDO_FINAL);
 		conflict(c, &row, "has taken a key again in ", c->t->name);
 		rc = is_open ? undo_store(u, &row, e) : 0;
 	}
@@ -309,8 +313,12 @@ static int take_row(struct later *c, struct err *e)
 	if (t->changed && c->kind != RECORD_INSERT)
 		rc = undo_plan_find(u->plan, t, undo_key_encode(&t->identity, t->before, &u->key),
 				    &row, e);
+	/* Few later rows matter beyond their keys, and a conversion takes a round trip. */
+	if ((rc == 1 || (!rc && c->undoes)) && t->shape.steps_n &&
+	    logged_rows_read(t, c->line, c->walk, UNDO_READ_OLD | UNDO_READ_VALUES, e))
+		return e->code;
 	if (rc == 1)
-		rc = is_own ? not_needed(c, &row, FINAL, e) : take_write(c, &row, e);
+		rc = is_own ? not_needed(c, &row, UNDO_FINAL, e) : take_write(c, &row, e);
 	else if (c->undoes && c->kind == RECORD_INSERT)
 		rc = is_own ? take_own_insert(c, e) : take_restored(c, e);
 	if (!rc && c->kind == RECORD_DELETE)
@@ -327,44 +335,27 @@ static bool is_later(const struct undo *u, const struct change_line *l)
 	return l->entry->index > u->end.seq || l->tx > u->end.tx;
 }
 
-static int check_statement(void *ctx, const struct change_line *l, struct err *e)
-{
-	struct undo *u = ctx;
-	struct sql_change c;
-
-	if (l->record || !is_later(u, l))
-		return 0;
-	sql_change_of(l->sql, &c);
-	const struct undo_table *t = undo_tables_find(&u->tables, slice_str(c.table));
-	if (!t || !t->changed || c.kind == SQL_CHANGE_OBJECT || c.kind == SQL_CHANGE_CREATE)
-		return 0;
-	u->alters = true;
-	return err_set(e, ERR_REFUSED, "table %s was %s since, at %s", t->name,
-		       c.kind == SQL_CHANGE_TRUNCATE ? "truncated" : "altered",
-		       tx_position_text(undo_position_of(l)).text);
-}
-
 static int take_change(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct undo *u = ctx;
 
-	if (!l->record)
-		return check_statement(u, l, e);
+	if (!l->record || l->record->kind == RECORD_SEQUENCE || l->client == u->client ||
+	    !is_later(u, l))
+		return 0;
 	struct later c = {.u = u,
-			  .t = undo_tables_find(&u->tables, l->table),
+			  .line = l,
+			  .walk = undo_walk_of(u, l, l->table),
 			  .position = undo_position_of(l),
 			  .kind = l->record->kind};
-	if (!c.t || c.kind == RECORD_SEQUENCE || l->client == u->client || !is_later(u, l))
+	const struct undo_walk now = undo_walk_end(c.walk);
+	c.t = undo_tables_find(&u->tables, now.table);
+	/* A changed table has had no loss, so this is one that had its name. */
+	if (!c.t || !c.t->exists || (now.loss && c.t->changed))
 		return 0;
 	c.tag = undo_tag(c.position);
 	if (l->client >> UNDO_CLIENT_SHIFT == UNDO_CLIENT)
 		c.undoes = l->sequence >> UNDO_TAG_SHIFT;
-	return undo_table_read(c.t, l, e) ? e->code : take_row(&c, e);
-}
-
-int undo_check_later(struct undo *u, uint64_t seq, struct err *e)
-{
-	return undo_read_log(u, u->end.seq, seq, check_statement, u, e);
+	return logged_rows_read(c.t, l, c.walk, UNDO_READ_OLD, e) ? e->code : take_row(&c, e);
 }
 
 int undo_read_later(struct undo *u, uint64_t seq, struct err *e)

@@ -4,7 +4,7 @@
 #include "common/proto/merge.h"
 #include "common/proto/migration.h"
 #include "common/proto/user_shard.h"
-#include "common/sql_change.h"
+#include "console/data/undo/logged_rows.h"
 #include "console/data/undo/old_rows.h"
 
 #include <inttypes.h>
@@ -56,32 +56,61 @@ static int find_transaction(struct undo *u, struct err *e)
 
 /* --- its changes --- */
 
-static bool is_selected(const struct undo *u, struct slice table)
+struct original {
+	struct undo *u;
+	struct old_rows backup;
+	/* Some row has no old values. A row's first change then has to yield the whole old row, so
+	 * partial ones are not used. */
+	bool lacks_values;
+};
+
+/* A table may be named as it was called then, or as it is now. */
+static bool is_selected(const struct undo *u, const struct change_line *l, struct slice table)
 {
 	size_t at = 0;
 
 	for (const char *name; (name = cli_next(u->cli, "table", &at));)
-		if (slice_is(table, name))
+		if (slice_is(table, name) ||
+		    slice_is(undo_walk_end(undo_walk_of(u, l, table)).table, name))
 			return true;
 	return !cli_given(u->cli, "table") && !slice_ends(table, MERGE_OWNER) &&
 	       !migration_owns(table) && !slice_begins(table, "sqlite_");
 }
 
-static int add_table(struct undo *u, struct slice name, struct undo_table **ret_table,
-		     struct err *e)
+static int refuse_loss(struct undo *u, const struct undo_event *v, struct err *e)
 {
-	if (undo_tables_add(&u->tables, name, ret_table, e))
+	u->alters = true;
+	return err_set(e, ERR_REFUSED, "table %.*s was %s since, at %s", (int)v->event.table.n,
+		       (const char *)v->event.table.p,
+		       v->event.kind == TABLE_EMPTIED ? "truncated"
+		       : v->event.kind == TABLE_REWRITTEN
+			       ? "altered in a way that the log does not describe"
+			       : "dropped or rebuilt",
+		       tx_position_text(v->position).text);
+}
+
+static int add_table(struct undo *u, const struct change_line *l, struct slice name,
+		     struct undo_table **ret_table, struct err *e)
+{
+	const struct undo_walk now = undo_walk_end(undo_walk_of(u, l, name));
+
+	if (now.loss)
+		return refuse_loss(u, now.loss, e);
+	if (undo_tables_add(&u->tables, now.table, ret_table, e))
 		return e->code;
-	if (!(*ret_table)->exists)
+	struct undo_table *t = *ret_table;
+	if (!t->exists)
 		return err_set(e, ERR_REFUSED,
 			       "table %s was dropped or renamed since; 'drover restore --before' "
 			       "gives its earlier rows",
-			       (*ret_table)->name);
-	if ((*ret_table)->is_shadow)
+			       t->name);
+	if (t->is_shadow)
 		return err_set(e, ERR_REFUSED,
 			       "it has changed %s, a part of a full-text or R-tree table; undo its "
 			       "other tables with --table, and then rebuild that one",
-			       (*ret_table)->name);
+			       t->name);
+	if (!t->logged_name && !(t->logged_name = strndup((const char *)name.p, name.n)))
+		return err_set(e, ERR_NOMEM, "no memory for a table's name");
 	return 0;
 }
 
@@ -89,88 +118,131 @@ static int add_table(struct undo *u, struct slice name, struct undo_table **ret_
 static int take_statement(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct undo *u = ctx;
-	struct sql_change c;
+	struct logged_sql s;
 
 	(void)e;
 	if (l->tx != u->position.tx || l->record)
 		return 0;
-	sql_change_of(l->sql, &c);
-	if (c.kind == SQL_CHANGE_TRUNCATE || !is_selected(u, slice_str(c.table)))
+	logged_sql_read(l->sql, &s);
+	if (s.verb == LOGGED_TRUNCATE || !is_selected(u, l, slice_str(s.table)))
 		return 0;
-	if (c.kind == SQL_CHANGE_DROP && token_follows(l->sql, 0, "DROP TABLE")) {
-		buf_append(&u->dropped, c.table, strlen(c.table) + 1);
+	if (s.verb == LOGGED_DROP_TABLE) {
+		buf_append(&u->dropped, s.table, strlen(s.table) + 1);
 		return 0;
 	}
-	size_t n = strlen(c.new_name) + 1;
-	if (c.kind == SQL_CHANGE_RENAME && u->dropped.len >= n &&
-	    memcmp(u->dropped.data + u->dropped.len - n, c.new_name, n) == 0)
+	size_t n = strlen(s.new_name) + 1;
+	if (s.verb == LOGGED_RENAME_TABLE && u->dropped.len >= n &&
+	    memcmp(u->dropped.data + u->dropped.len - n, s.new_name, n) == 0)
 		buf_cut(&u->dropped, u->dropped.len - n);
 	u->alters = true;
 	return 0;
 }
 
-static int take_truncate(struct undo *u, struct slice sql, struct err *e)
+/* Returns the selected table whose rows the change concerns; empty: none. */
+static struct slice table_of(const struct undo *u, const struct change_line *l,
+			     struct logged_sql *space)
 {
-	struct undo_table *t;
-	struct sql_change c;
+	struct slice name = l->table;
 
-	sql_change_of(sql, &c);
-	if (c.kind != SQL_CHANGE_TRUNCATE || !is_selected(u, slice_str(c.table)))
+	if (l->tx != u->position.tx || (l->record && l->record->kind == RECORD_SEQUENCE))
+		return slice_str("");
+	if (!l->record) {
+		logged_sql_read(l->sql, space);
+		name = slice_str(space->verb == LOGGED_TRUNCATE ? space->table : "");
+	}
+	return is_selected(u, l, name) ? name : slice_str("");
+}
+
+/* This comes before a download, which may take long. */
+static int check_change(void *ctx, const struct change_line *l, struct err *e)
+{
+	struct original *o = ctx;
+	struct logged_sql statement;
+	struct slice name = table_of(o->u, l, &statement);
+	struct undo_table *t;
+
+	if (!name.n)
 		return 0;
-	if (add_table(u, slice_str(c.table), &t, e))
-		return e->code;
-	t->truncated = u->from_backup = true;
-	return 0;
+	o->lacks_values |=
+		l->record && l->record->kind != RECORD_INSERT && !l->before && !l->record->old.p;
+	return add_table(o->u, l, name, &t, e);
+}
+
+/* Reads the change into the table's cells, and finds what the plan has of its row. */
+static int find_row(struct original *o, struct change_line l, struct undo_row *row, struct err *e)
+{
+	const unsigned reading =
+		UNDO_READ_ORIGINAL | UNDO_READ_VALUES | (o->lacks_values ? 0 : UNDO_READ_OLD);
+	const struct undo_walk walk = undo_walk_of(o->u, &l, l.table);
+	struct undo_table *t = row->table;
+	int found = logged_rows_read(t, &l, walk, reading, e);
+
+	if (found || l.record->kind == RECORD_INSERT)
+		return found;
+	found = undo_plan_find(o->u->plan, t, undo_key_encode(&t->identity, t->before, &o->u->key),
+			       row, e);
+	if (found)
+		return found < 0 ? found : 0;
+	row->verb = UNDO_UPDATE;
+	if (l.before || !o->lacks_values)
+		return 0;
+	return old_rows_complete(&o->backup, &l, e) ? e->code
+						    : logged_rows_read(t, &l, walk, reading, e);
 }
 
 /* Adds a change to what the transaction has done to the row so far. */
-static int take_row(struct undo *u, struct undo_table *t, const struct change_line *l,
-		    struct err *e)
+static int take_row(void *ctx, const struct change_line *l, struct err *e)
 {
-	enum record_kind kind = l->record->kind;
-	struct undo_row row = {.table = t, .verb = UNDO_DELETE};
+	struct original *o = ctx;
+	struct undo *u = o->u;
+	struct undo_row row = {.verb = UNDO_DELETE};
+	bool deletes = l->record->kind == RECORD_DELETE;
+	char reason[LOGGED_NAME_BYTES];
 
-	if (kind != RECORD_INSERT) {
-		struct slice key = undo_key_encode(&t->identity, t->before, &u->key);
-		int found = undo_plan_find(u->plan, t, key, &row, e);
-		if (found < 0)
-			return found;
-		if (!found) {
-			row.verb = UNDO_UPDATE;
-			row.old = undo_encode(&u->old, t, t->before);
-			u->from_backup |= !l->before;
-		}
-	}
-	if (kind == RECORD_DELETE && row.verb == UNDO_DELETE)
+	if (add_table(u, l, l->table, &row.table, e) || find_row(o, *l, &row, e))
+		return e->code;
+	if (deletes && row.verb == UNDO_DELETE)
 		return undo_plan_remove(u->plan, row.id, e);
-	if (kind == RECORD_DELETE) {
-		row.verb = UNDO_INSERT;
-		row.key = row.new = slice_str("");
-		return undo_store(u, &row, e);
-	}
+
+	const struct undo_table *t = row.table;
 	undo_plan_cells(&row);
-	for (uint32_t i = 0; i < t->width; i++)
+	for (uint32_t i = 0; i < t->width; i++) {
+		if (row.verb != UNDO_DELETE && !t->old[i].known)
+			t->old[i] = t->before[i];
 		if (t->written[i].known)
 			t->new[i] = t->written[i];
-	row.new = undo_encode(&u->new, t, t->new);
-	row.key = undo_key_encode(&t->identity, t->after, &u->key);
+	}
+	if (t->unfit && row.verb != UNDO_DELETE) {
+		snprintf(reason, sizeof reason, "the old value of %s does not fit its current type",
+			 t->unfit);
+		row.reason = slice_str(reason);
+	}
+	row.verb = deletes ? UNDO_INSERT : row.verb;
+	row.old = undo_encode(&u->old, t, t->old);
+	row.new = deletes ? slice_str("") : undo_encode(&u->new, t, t->new);
+	row.key = deletes ? slice_str("") : undo_key_encode(&t->identity, t->after, &u->key);
 	return undo_store(u, &row, e);
 }
 
 static int take_change(void *ctx, const struct change_line *l, struct err *e)
 {
-	struct undo *u = ctx;
-	struct undo_table *t;
+	struct original *o = ctx;
+	struct logged_sql statement;
 
-	if (l->tx != u->position.tx)
+	if (!table_of(o->u, l, &statement).n)
 		return 0;
-	if (!l->record)
-		return take_truncate(u, l->sql, e);
-	if (l->record->kind == RECORD_SEQUENCE || !is_selected(u, l->table))
-		return 0;
-	if (add_table(u, l->table, &t, e) || undo_table_read(t, l, e))
-		return e->code;
-	return take_row(u, t, l, e);
+	return l->record ? take_row(o, l, e)
+			 : old_rows_each(&o->backup, l, statement.table, take_row, o, e);
+}
+
+static bool has_changed(const struct undo *u, const char *name)
+{
+	for (uint32_t i = 0; i < u->tables.n; i++) {
+		const struct undo_table *t = u->tables.all[i];
+		if (t->changed && (!strcasecmp(t->name, name) || !strcasecmp(t->logged_name, name)))
+			return true;
+	}
+	return false;
 }
 
 static int check_selection(const struct undo *u, struct err *e)
@@ -178,8 +250,7 @@ static int check_selection(const struct undo *u, struct err *e)
 	size_t at = 0;
 
 	for (const char *name; (name = cli_next(u->cli, "table", &at));) {
-		const struct undo_table *t = undo_tables_find(&u->tables, slice_str(name));
-		if (!t || !t->changed)
+		if (!has_changed(u, name))
 			return err_set(e, ERR_REFUSED,
 				       "it has changed no table '%s'; a dry run without --table "
 				       "lists their names",
@@ -212,16 +283,24 @@ static int refuse_schema_change(struct undo *u, struct err *e)
 	return err_set(e, ERR_REFUSED, "it has changed the schema");
 }
 
-int undo_read_original(struct undo *u, struct err *e)
+int undo_read_original(struct undo *u, uint64_t latest, struct err *e)
 {
+	struct original o = {.u = u, .backup.u = u};
+
 	if (find_transaction(u, e) ||
 	    undo_read_log(u, u->position.seq, u->end.seq, take_statement, u, e))
 		return e->code;
 	if (u->alters || u->dropped.len)
 		return refuse_schema_change(u, e);
+	u->history_seq = u->position.seq;
 	u->next_seq = u->end.seq;
-	int rc = undo_read_log(u, u->position.seq, u->end.seq, take_change, u, e);
-	return rc ? rc : check_selection(u, e);
+	if (undo_read_log(u, u->position.seq, latest, NULL, NULL, e) ||
+	    undo_read_log(u, u->position.seq, u->end.seq, check_change, &o, e) ||
+	    check_selection(u, e))
+		return e->code;
+	int rc = undo_read_log(u, u->position.seq, u->end.seq, take_change, &o, e);
+	old_rows_done(&o.backup);
+	return rc;
 }
 
 /* --- completing the plan --- */
@@ -276,8 +355,8 @@ static int complete_row(struct undo *u, struct undo_row *row, struct err *e)
 		if (undo_store(u, row, e))
 			return e->code;
 	}
-	return trimmed && !row->new.n ? undo_plan_remove(u->plan, row->id, e)
-				      : undo_add_claims(u, row, e);
+	return row->verb == UNDO_UPDATE && !row->new.n ? undo_plan_remove(u->plan, row->id, e)
+						       : undo_add_claims(u, row, e);
 }
 
 /* A row that has replaced another with the same key must not go unless that one comes back. So the
@@ -289,6 +368,7 @@ static int join_replaced(struct undo *u, struct undo_row *row, const struct undo
 
 	row->verb = UNDO_UPDATE;
 	row->old = replaced->old;
+	row->reason = replaced->reason;
 	undo_plan_cells(row);
 	memset(t->written, 0, t->width * sizeof *t->written);
 	bool differs = false;
@@ -322,15 +402,27 @@ static int complete_inserted(struct undo *u, struct undo_row *row, struct err *e
 	return rc ? rc : undo_add_claims(u, row, e);
 }
 
+/* Its old values cannot be written, whatever happens later. */
+static int leave_alone(struct undo *u, struct undo_row *row, struct err *e)
+{
+	static const uint64_t final = UNDO_FINAL;
+
+	row->state = UNDO_CONFLICT;
+	row->obstacles = slice_of(&final, sizeof final);
+	return undo_store(u, row, e);
+}
+
 int undo_complete_original(struct undo *u, struct err *e)
 {
 	struct undo_row row = {0};
-	int rc = u->from_backup ? old_rows_read(u, e) : 0;
+	int rc = 0;
 
 	while (!rc && (rc = undo_plan_next(u->plan, UNDO_OPEN_STATES, &row, e)) == 1)
 		rc = row.verb == UNDO_DELETE ? 0 : complete_row(u, &row, e);
 	for (row.id = 0; !rc && (rc = undo_plan_next(u->plan, UNDO_OPEN_STATES, &row, e)) == 1;)
 		rc = row.verb == UNDO_DELETE ? complete_inserted(u, &row, e) : 0;
+	for (row.id = 0; !rc && (rc = undo_plan_next(u->plan, UNDO_OPEN_STATES, &row, e)) == 1;)
+		rc = row.reason.n ? leave_alone(u, &row, e) : 0;
 	/* Undoing only a part of that would give rows the wrong parent, without any violation. */
 	if (!rc && (rc = undo_plan_find_passed_key(u->plan, &row, e)) == 1)
 		return err_set(

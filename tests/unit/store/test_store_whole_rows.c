@@ -280,7 +280,7 @@ static int set_up(void **state)
 	(void)state;
 	goes_aside = false;
 	rig_open(&g, tune);
-	store_set_whole_rows(g.leader, true);
+	store_set_format(g.leader, (struct store_format){.whole_rows = true});
 	return 0;
 }
 
@@ -378,16 +378,16 @@ static void open_transactions_commit_in_the_new_format(void **state)
 {
 	(void)state;
 	must("CREATE TABLE t(a, b); INSERT INTO t VALUES(1, 2)");
-	store_set_whole_rows(g.leader, false);
+	store_set_format(g.leader, (struct store_format){.whole_rows = false});
 	assert_int_equal(send(1, 1, SQL_STEP_FIRST, "UPDATE t SET a = 3"), 0);
-	store_set_whole_rows(g.leader, true);
+	store_set_format(g.leader, (struct store_format){.whole_rows = true});
 	assert_int_equal(send(1, 1, SQL_STEP_NEXT, "UPDATE t SET b = 4"), 0);
 	assert_int_equal(send(1, 1, SQL_STEP_COMMIT, NULL), 0);
 	assert_int_equal(g.log_n, 2);
 
-	store_set_whole_rows(g.leader, false);
+	store_set_format(g.leader, (struct store_format){.whole_rows = false});
 	assert_int_equal(send(1, 2, SQL_STEP_FIRST, "CREATE TABLE u AS SELECT * FROM t"), 0);
-	store_set_whole_rows(g.leader, true);
+	store_set_format(g.leader, (struct store_format){.whole_rows = true});
 	assert_int_equal(send(1, 2, SQL_STEP_COMMIT, NULL), ERR_CONFLICT);
 	assert_non_null(strstr(g.request.err.text, "FEED_ROWS"));
 	rig_same(&g);

@@ -8,9 +8,9 @@
 #include "common/clock.h"
 #include "common/mysql/parse/parse.h"
 #include "common/mysql/temporary.h"
+#include "common/proto/logged_sql.h"
 #include "common/proto/merge.h"
 #include "common/proto/origin.h"
-#include "common/sql_token.h"
 #include "console/data/migrate/feed/cluster_log.h"
 #include "console/data/migrate/feed/row_decoder.h"
 
@@ -153,23 +153,19 @@ static void take_origin(struct feed *f, const struct origin *o, struct source_ch
 }
 
 /* The first merge of offline writes creates the tables for conflicts. */
-static bool creates_for_merges(struct slice sql)
+static bool is_harmless(struct slice sql)
 {
-	size_t at = 0;
+	struct logged_sql s;
 
-	return (token_take(sql, &at, "CREATE TABLE") || token_take(sql, &at, "CREATE INDEX")) &&
-	       slice_ends(token_next(sql, &at).text, MERGE_OWNER "`");
+	logged_sql_read(sql, &s);
+	if (s.verb == LOGGED_CREATE_TABLE || s.verb == LOGGED_CREATE_INDEX)
+		return slice_ends(slice_str(s.table), MERGE_OWNER);
+	return s.verb == LOGGED_MAINTAIN || s.verb == LOGGED_PRAGMA;
 }
 
-static int take_text(struct feed *f, struct slice text, struct source_change *c, struct err *e)
+static int take_text(struct feed *f, struct slice text, struct err *e)
 {
-	static const char *const harmless[] = {"ANALYZE", "PRAGMA", "REINDEX", NULL};
-	struct origin origin;
-
-	if (origin_read_text(text, &f->origin, &origin))
-		take_origin(f, &origin, c);
-	if (f->skips_text || temporary_is_defined(text) || creates_for_merges(text) ||
-	    token_is_any(token_peek(text, 0), harmless))
+	if (f->skips_text || temporary_is_defined(text) || is_harmless(text))
 		return 0;
 	if (f->m->skipped.offset + 1 == f->index)
 		return 0;
@@ -212,6 +208,7 @@ static int take_row(struct feed *f, const struct record *r, struct source_change
 
 static int take_record(struct feed *f, struct source_change *c, struct err *e)
 {
+	struct origin origin;
 	struct record r;
 	int more = record_next(&f->records, &r);
 
@@ -223,13 +220,15 @@ static int take_record(struct feed *f, struct source_change *c, struct err *e)
 		return f->continues ? 0 : row_decoder_commit(f->rows, e);
 	}
 	c->database = f->database;
+	if (origin_read(&r, &f->origin, &origin))
+		take_origin(f, &origin, c);
 	switch (r.kind) {
 	case RECORD_END:
 		f->skips_text &= f->continues;
 		f->skips_rows &= f->continues;
 		return 0;
 	case RECORD_TEXT:
-		return take_text(f, r.text, c, e);
+		return take_text(f, r.text, e);
 	case RECORD_INSERT:
 	case RECORD_UPDATE:
 	case RECORD_DELETE:

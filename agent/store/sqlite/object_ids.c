@@ -1,0 +1,113 @@
+#include "agent/store/sqlite/object_ids.h"
+
+#include "agent/store/sqlite/own_sql.h"
+#include "common/proto/object_id.h"
+#include "common/proto/table_event.h"
+
+static int find(struct connection *c, int64_t key, int64_t *ret_id, struct err *e)
+{
+	return own_sql_int(
+		c, ret_id, e,
+		"SELECT coalesce(max(applied), %lld) FROM main.drover_meta WHERE id=%lld",
+		(long long)key, (long long)key);
+}
+
+static int put(struct connection *c, int64_t table, struct slice name, int64_t id, struct err *e)
+{
+	return own_sql_run(c, e, "REPLACE INTO main.drover_meta VALUES(%lld, %lld, %lld, -3)",
+			   (long long)object_key(table, name), (long long)id, (long long)table);
+}
+
+/* Removes a name, and returns the id that it had. */
+static int take(struct connection *c, int64_t table, struct slice name, int64_t *ret_id,
+		struct err *e)
+{
+	int64_t key = object_key(table, name);
+
+	return find(c, key, ret_id, e)
+		       ? e->code
+		       : own_sql_run(c, e, "DELETE FROM main.drover_meta WHERE id=%lld",
+				     (long long)key);
+}
+
+/* All old names go first, since columns may swap them. */
+static int follow_columns(struct connection *c, const struct table_event *v, struct err *e)
+{
+	struct column_change column;
+	struct buf ids;
+	int64_t table = 0;
+	int code = find(c, object_key(0, v->table), &table, e);
+
+	buf_init(&ids, SIZE_MAX);
+	for (struct rd r = v->change.columns; !code && column_change_next(&r, &column);) {
+		int64_t id = object_key((int64_t)v->id, column.to);
+		if (column.from.n)
+			code = take(c, table, column.from, &id, e);
+		wire_u64(&ids, (uint64_t)id);
+	}
+	if (!code && !buf_ok(&ids))
+		code = err_set(e, ERR_NOMEM, "no memory for the ids of columns");
+	struct rd taken = rd_of(buf_slice(&ids));
+	for (struct rd r = v->change.columns; !code && column_change_next(&r, &column);) {
+		int64_t id = (int64_t)rd_u64(&taken);
+		if (column.to.n && id != object_key(table, column.to))
+			code = put(c, table, column.to, id, e);
+	}
+	buf_done(&ids);
+	return code;
+}
+
+static int follow(struct connection *c, const struct table_event *v, struct err *e)
+{
+	int64_t id = object_key((int64_t)v->id, v->table);
+
+	if (v->kind == TABLE_CREATED)
+		return put(c, 0, v->table, id, e);
+	if (v->kind == TABLE_ALTERED)
+		return follow_columns(c, v, e);
+	if (v->kind != TABLE_RENAMED && v->kind != TABLE_DROPPED)
+		return 0;
+	if (take(c, 0, v->table, &id, e))
+		return e->code;
+	if (v->kind == TABLE_RENAMED)
+		return put(c, 0, v->change.new_name, id, e);
+	return own_sql_run(c, e, "DELETE FROM main.drover_meta WHERE hlc=-3 AND term=%lld",
+			   (long long)id);
+}
+
+int object_ids_follow(struct connection *c, struct slice events, uint64_t hlc_us, struct err *e)
+{
+	struct rd r = rd_of(events);
+	struct table_event v;
+	int code =
+		own_sql_run(c, e, "INSERT OR IGNORE INTO main.drover_meta VALUES(%lld,%llu,0,-3)",
+			    (long long)OBJECT_KEY_LINEAGE, (unsigned long long)hlc_us);
+
+	while (!code && table_event_next(&r, &v))
+		code = follow(c, &v, e);
+	return code || rd_ok(&r) ? code : err_set(e, ERR_CORRUPT, "cannot decode a schema record");
+}
+
+static void list_ids(sqlite3_context *context, int n, sqlite3_value **values)
+{
+	struct connection *c = sqlite3_user_data(context);
+	bool internal = c->internal;
+	char *ids = NULL;
+	struct err e;
+
+	(void)n, (void)values;
+	c->internal = true;
+	if (own_sql_string(c, &ids, &e, OBJECT_IDS_QUERY))
+		sqlite3_result_error(context, e.text, -1);
+	else
+		sqlite3_result_text(context, ids, -1, sqlite3_free);
+	c->internal = internal;
+}
+
+int object_ids_register(struct connection *c, struct err *e)
+{
+	if (sqlite3_create_function(c->db, OBJECT_IDS_FUNCTION, 0, SQLITE_UTF8 | SQLITE_DIRECTONLY,
+				    c, list_ids, NULL, NULL) != SQLITE_OK)
+		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
+	return 0;
+}

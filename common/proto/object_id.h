@@ -1,0 +1,31 @@
+/* Permanent ids of tables and columns, by which a backup's are recognised after they were renamed.
+ *
+ * A name is stored only as a key, which is a hash. An object without a stored id has its key as its
+ * id. So a namespace from before feature level 5 needs no migration, and a new table's columns need
+ * no space. An id is stored when a table is created, a column is added, or either is renamed.
+ *
+ * Ids are comparable only within one lineage, which begins with a namespace's first table event
+ * (table_event.h). A namespace that is loaded from a dump or a backup begins a new one.
+ *
+ * They are rows of drover_meta (agent/store/sqlite/object_ids.h). OBJECT_IDS_QUERY returns all of
+ * them as a JSON object. Clients get that from the SQL function OBJECT_IDS_FUNCTION, and a backup
+ * has it in its stamp.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_COMMON_PROTO_OBJECT_ID_H
+#define DROVER_COMMON_PROTO_OBJECT_ID_H
+
+#include "common/buf.h"
+
+#define OBJECT_KEY_MIN (INT64_C(1) << 61)
+#define OBJECT_KEY_LINEAGE OBJECT_KEY_MIN /* its "id" is the HLC time of the first event */
+
+#define OBJECT_IDS_FUNCTION "drover_object_ids"
+#define OBJECT_IDS_QUERY \
+	"SELECT json_group_object(id || '', applied) FROM drover_meta WHERE hlc = -3"
+
+/* `table` is the id of a column's table, or 0 for a table itself. Case is ignored. */
+int64_t object_key(int64_t table, struct slice name);
+
+#endif

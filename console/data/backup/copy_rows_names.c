@@ -1,0 +1,110 @@
+/* Finds what a table or column of the file is called in the namespace (common/proto/object_id.h).
+ */
+#include "console/data/backup/copy_rows.h"
+
+#include "common/clock.h"
+#include "common/proto/object_id.h"
+#include "console/data/backup/ask.h"
+#include "console/data/backup/stamp.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static int64_t stored_id(const json_t *ids, int64_t key)
+{
+	char digits[24];
+
+	snprintf(digits, sizeof digits, "%" PRId64, key);
+	return json_integer_value(json_object_get(ids, digits));
+}
+
+static int64_t id_of(const json_t *ids, int64_t table, const char *name)
+{
+	int64_t key = object_key(table, slice_str(name)), id = stored_id(ids, key);
+
+	return id ? id : key;
+}
+
+/* A backup without a lineage may be of this namespace, from before its first event. */
+static bool are_comparable(const struct copy_rows *m, const struct stamp *stamp)
+{
+	int64_t file = stored_id(m->file_ids, OBJECT_KEY_LINEAGE),
+		live = stored_id(m->live_ids, OBJECT_KEY_LINEAGE);
+	char began[CLOCK_TEXT_BYTES];
+
+	clock_format_us((uint64_t)live, began);
+	return file ? file == live
+		    : strcasecmp(stamp->namespace, m->o.namespace) == 0 &&
+			       strcmp(stamp->made_at, began) < 0;
+}
+
+int copy_rows_read_ids(struct copy_rows *m, struct err *e)
+{
+	const struct client_statement query = {
+		.text = slice_str("SELECT " OBJECT_IDS_FUNCTION "()")};
+	struct stamp stamp = {0};
+	struct sql_result rows;
+	bool there;
+	int rc = ask_rows(m->caller, m->o.namespace, &query, &m->body, &rows, e);
+
+	if (rc)
+		return rc == ERR_SQL ? 0 : rc; /* a release up to 0.4.0 */
+	struct slice live = value_get(&rows.values).s;
+	m->live_ids = json_loadb((const char *)live.p, live.n, 0, NULL);
+	if (stamp_read(m->o.db, &stamp, &there, e) || stamp_read_ids(m->o.db, &m->file_ids, e))
+		return e->code;
+	m->has_ids = are_comparable(m, &stamp);
+	return 0;
+}
+
+static const char *name_with(const json_t *ids, int64_t table, const struct texts *names,
+			     int64_t id)
+{
+	for (size_t i = 0; i < names->n; i++)
+		if (id_of(ids, table, names->at[i]) == id)
+			return names->at[i];
+	return NULL;
+}
+
+/* The namespace's object of this name, unless it is another one of the file. */
+static const char *namesake(const struct copy_rows *m, int64_t table, const struct texts *file,
+			    const struct texts *live, const char *name)
+{
+	size_t at = texts_find(live, name);
+
+	if (at == live->n || name_with(m->file_ids, table, file, id_of(m->live_ids, table, name)))
+		return NULL;
+	return live->at[at];
+}
+
+/* A new table that has taken the name comes first, since that is how tools rebuild a table. */
+int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
+			 struct copy_rows_table *t, struct err *e)
+{
+	const struct texts *live = &m->live_tables;
+	int64_t id = id_of(m->file_ids, 0, t->file_name);
+	const char *name = t->file_name;
+
+	if (m->has_ids && !namesake(m, 0, file, live, name)) {
+		const char *renamed = name_with(m->live_ids, 0, live, id);
+		if (!renamed && texts_find(live, name) < live->n)
+			return err_set(
+				e, ERR_REFUSED,
+				"table %s was dropped, and another table of the file has its "
+				"name now; restore the file into a new namespace with -d",
+				name);
+		t->id = renamed ? id : 0;
+		name = renamed && strcasecmp(renamed, name) != 0 ? renamed : name;
+	}
+	return (t->name = strdup(name)) ? 0 : err_set(e, ERR_NOMEM, "no memory for a table's name");
+}
+
+const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_rows_table *t,
+				  const struct texts *file, const struct texts *live,
+				  const char *name)
+{
+	if (!t->id)
+		return texts_find(live, name) < live->n ? live->at[texts_find(live, name)] : NULL;
+	const char *now = name_with(m->live_ids, t->id, live, id_of(m->file_ids, t->id, name));
+	return now ? now : namesake(m, t->id, file, live, name);
+}
