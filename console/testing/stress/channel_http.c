@@ -1,9 +1,5 @@
-/* A channel over the HTTP API (docs/applications/http.md). A request is one POST.
- *
- * It sends no Idempotency-Key. A namespace remembers a limited number of keys, and a fast load
- * would displace a key before its request could be resent. */
-#include "common/json.h"
-#include "console/client/http.h"
+/* A channel over the HTTP API. */
+#include "console/client/http_sql.h"
 #include "console/testing/stress/channel_driver.h"
 
 #include <inttypes.h>
@@ -11,44 +7,18 @@
 #include <string.h>
 
 struct connection {
-	struct http *http;
+	struct http_sql sql;
 	const char *address;
 	struct buf authorization; /* the header with the token; empty: none */
-	struct buf request, response;
 };
 
 static void close_connection(void *link)
 {
 	struct connection *c = link;
 
-	http_close(c->http);
+	http_sql_done(&c->sql);
 	buf_done(&c->authorization);
-	buf_done(&c->request);
-	buf_done(&c->response);
 	free(c);
-}
-
-static json_t *parse_response(const struct connection *c)
-{
-	return json_loadb((const char *)c->response.data, c->response.len, JSON_ALLOW_NUL, NULL);
-}
-
-/* A hung node accepts connections. Without this check a write would be sent to it, and have an
- * unknown outcome. */
-static int check_node(struct connection *c, struct err *e)
-{
-	const struct http_request r = {.path = "/v1/api/healthcheck"};
-	unsigned status;
-	int rc = http_ask(c->http, &r, &c->response, &status, NULL, e);
-
-	if (rc)
-		return e->code = ERR_UNREACHABLE;
-	json_t *json = parse_response(c);
-	if (json_field_int(json, "node_id") == 0)
-		rc = err_set(e, ERR_PROTOCOL, "%s is an HTTP server, but not a drover node",
-			     c->address);
-	json_decref(json);
-	return rc;
 }
 
 static int open_connection(void **ret_link, const struct channel_options *o,
@@ -61,8 +31,7 @@ static int open_connection(void **ret_link, const struct channel_options *o,
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
 	c->address = host->address;
 	buf_init(&c->authorization, 1u << 16);
-	buf_init(&c->request, SQL_REQUEST_BYTES_MAX);
-	buf_init(&c->response, SQL_ANSWER_BYTES_MAX);
+	http_sql_init(&c->sql, SQL_REQUEST_BYTES_MAX, SQL_ANSWER_BYTES_MAX);
 	if (o->token)
 		buf_printf(&c->authorization, "Authorization: Bearer %s", o->token);
 	snprintf(server, sizeof server, "%s://%s", host->tls ? "https" : "http", host->address);
@@ -71,9 +40,14 @@ static int open_connection(void **ret_link, const struct channel_options *o,
 					     .password = o->password,
 					     .timeout_ms = o->timeout_ms,
 					     .ca_file = o->ca_file};
-	int rc = http_open(&c->http, &options, e);
+	int rc = http_open(&c->sql.http, &options, e);
+	/* A hung node accepts connections. Without this check a write would be sent to it, and have
+	 * an unknown outcome. */
 	if (rc == 0)
-		rc = check_node(c, e);
+		rc = http_sql_identify(&c->sql, e);
+	if (rc == 0 && json_field_int(c->sql.body, "node_id") == 0)
+		rc = err_set(e, ERR_PROTOCOL, "%s is an HTTP server, but not a drover node",
+			     c->address);
 	if (rc) {
 		close_connection(c);
 		return rc;
@@ -82,112 +56,27 @@ static int open_connection(void **ret_link, const struct channel_options *o,
 	return 0;
 }
 
-/* The statements contain nothing that JSON must escape. */
-static void put_request(struct buf *b, const struct client_request *r)
+static int take_response(struct connection *c, const struct channel_call *call, struct err *e)
 {
-	const char *comma = "";
-
-	buf_clear(b);
-	buf_put_text(b, "{\"namespace_id\":");
-	json_put_text(b, slice_str(r->namespace ? r->namespace : "main"));
-	buf_put_text(b, ",\"sql\":\"");
-	for (size_t i = 0; i < r->statements_n; i++) {
-		buf_put_text(b, i ? ";" : "");
-		buf_append(b, r->statements[i].text.p, r->statements[i].text.n);
-	}
-	buf_put_text(b, "\",\"params\":[");
-	for (size_t i = 0; i < r->statements_n; i++) {
-		for (uint32_t k = 0; k < r->statements[i].params_n; k++, comma = ",") {
-			const struct value *v = &r->statements[i].params[k];
-			buf_put_text(b, comma);
-			if (v->type == VALUE_INT)
-				buf_printf(b, "%" PRId64, v->i);
-			else
-				json_put_text(b, v->s);
-		}
-	}
-	buf_put_text(b, "]}");
-}
-
-static void put_rows(struct buf *b, const json_t *result)
-{
-	const json_t *rows = json_object_get(result, "rows");
-	size_t columns_n = json_array_size(json_object_get(result, "schema"));
-	struct sql_rows_writer w;
-
-	sql_rows_begin(&w, b, (uint32_t)columns_n);
-	for (size_t k = 0; k < columns_n; k++)
-		sql_rows_column(&w, "", "");
-	for (size_t i = 0; i < json_array_size(rows); i++) {
-		for (size_t k = 0; k < columns_n; k++) {
-			const json_t *cell = json_array_get(json_array_get(rows, i), k);
-			const struct value number = value_int(json_integer_value(cell));
-			if (json_is_integer(cell))
-				value_put(b, &number);
-			else
-				channel_put_cell(b, slice_of(json_string_value(cell),
-							     json_string_length(cell)));
-		}
-	}
-	sql_rows_end(&w, json_array_size(rows), json_is_true(json_object_get(result, "truncated")));
-}
-
-static int status_of(const char *code)
-{
-	static const struct {
-		const char *code;
-		int status;
-	} codes[] = {
-		{"UNKNOWN_OUTCOME", ERR_UNKNOWN_OUTCOME},
-		{"NO_LEADER", ERR_NO_QUORUM},
-		{"UNAVAILABLE", ERR_UNREACHABLE},
-		{"TIMEOUT", ERR_TIMEOUT},
-		{"CONFLICT", ERR_CONFLICT},
-		{"TOO_MANY_REQUESTS", ERR_BUSY},
-		{"DISK_FULL", ERR_DISK_FULL},
-		{"LIMIT_EXCEEDED", ERR_LIMIT},
-		{"NOT_FOUND", ERR_NOT_FOUND},
-		{"INVALID_SQL", ERR_SQL},
-		{"INVALID_REQUEST", ERR_INVALID},
-		{"MISSING_AUTHORIZATION", ERR_AUTH},
-		{"INVALID_CREDENTIALS", ERR_AUTH},
-		{"TOKEN_EXPIRED", ERR_AUTH},
-		{"PERMISSION_DENIED", ERR_AUTH},
-	};
-
-	for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
-		if (strcmp(code, codes[i].code) == 0)
-			return codes[i].status;
-	}
-	return ERR_REFUSED;
-}
-
-static int take_response(struct connection *c, const struct channel_call *call, unsigned status,
-			 struct err *e)
-{
-	json_t *json = parse_response(c);
-	const json_t *error = json_object_get(json, "error");
-	const char *code = json_field_text(error, "code");
+	const json_t *body = c->sql.body, *error = json_object_get(body, "error");
 	bool reads = call->request->mode == SQL_READ;
-	int rc = 0;
 
-	if (status == 200 && strcmp(json_field_text(json, "status"), "success") == 0) {
-		if (json_field_count(json, "seq") > *call->seen && call->request->namespace)
-			*call->seen = json_field_count(json, "seq");
+	if (c->sql.status == 200 && strcmp(json_field_text(body, "status"), "success") == 0) {
+		if (json_field_count(body, "seq") > *call->seen && call->request->namespace)
+			*call->seen = json_field_count(body, "seq");
 		if (reads)
-			put_rows(call->results,
-				 json_array_get(json_object_get(json, "results"), 0));
-	} else if (code[0]) {
-		rc = err_set(e, status_of(code), "%s: %s (%s)", c->address,
-			     json_field_text(error, "message"), code);
-	} else {
-		/* A proxy's error says nothing about what the node did. */
-		rc = err_set(e, reads ? ERR_PROTOCOL : ERR_UNKNOWN_OUTCOME,
-			     "%s: HTTP status %u without a response from drover", c->address,
-			     status);
+			http_sql_put_result(call->results, body, SQL_READ, channel_put_cell);
+		return 0;
 	}
-	json_decref(json);
-	return rc;
+	int rc = http_sql_error(body);
+	/* A proxy's error says nothing about what the node did. */
+	if (rc == ERR_PROTOCOL)
+		return err_set(e, reads ? ERR_PROTOCOL : ERR_UNKNOWN_OUTCOME,
+			       "%s: HTTP status %u without a response from drover", c->address,
+			       c->sql.status);
+	return err_set(e, rc == ERR_EXISTS || rc == ERR_UNSUPPORTED ? ERR_REFUSED : rc,
+		       "%s: %s (%s)", c->address, json_field_text(error, "message"),
+		       json_field_text(error, "code"));
 }
 
 static int run_request(void *link, const struct channel_call *call, struct err *e)
@@ -198,27 +87,25 @@ static int run_request(void *link, const struct channel_call *call, struct err *
 		[SQL_LINEARIZABLE] = "X-Drover-Read: linearizable",
 	};
 	struct connection *c = link;
-	struct http_request r = {.path = "/v1/api/sql"};
+	const char *headers[HTTP_HEADERS_MAX] = {0};
 	bool reads = call->request->mode == SQL_READ;
 	size_t headers_n = 0;
-	unsigned status;
 	char seq[48];
 
-	put_request(&c->request, call->request);
-	if (!buf_ok(&c->request))
+	http_sql_put_request(&c->sql.request, call->request);
+	if (!buf_ok(&c->sql.request))
 		return err_set(e, ERR_LIMIT, "the request is too large");
-	r.body = buf_slice(&c->request);
 	if (c->authorization.len)
-		r.headers[headers_n++] = buf_str(&c->authorization);
+		headers[headers_n++] = buf_str(&c->authorization);
 	if (reads)
-		r.headers[headers_n++] = levels[call->request->level];
+		headers[headers_n++] = levels[call->request->level];
 	if (reads && call->request->level == SQL_SESSION) {
 		snprintf(seq, sizeof seq, "X-Drover-Seq: %" PRIu64, *call->seen);
-		r.headers[headers_n] = seq;
+		headers[headers_n] = seq;
 	}
-	int rc = http_ask(c->http, &r, &c->response, &status, NULL, e);
+	int rc = http_sql_send(&c->sql, headers, e);
 	if (rc == 0)
-		return take_response(c, call, status, e);
+		return take_response(c, call, e);
 	if (rc != ERR_UNREACHABLE)
 		e->code = reads ? ERR_CLOSED : ERR_UNKNOWN_OUTCOME;
 	return e->code;
