@@ -2,6 +2,7 @@
 
 #include "common/mysql/marks.h"
 #include "console/client/address.h"
+#include "console/testing/load/datagen/number.h"
 #include "console/testing/load/drivers/drover_link.h"
 #include "console/testing/load/drivers/mysql/mysql.h"
 #include "console/testing/load/drivers/sql_text.h"
@@ -54,7 +55,7 @@ static void drover_close(struct source *s)
 	if (d->mysql)
 		d->mysql->kind->close(d->mysql);
 	if (d->link)
-		d->link->protocol->close(d->link);
+		drover_link_close(d->link);
 	buf_done(&d->statement);
 	buf_done(&d->text);
 	for (struct fractions *f; (f = d->fractions); free(f))
@@ -69,10 +70,9 @@ static int open_link(struct drover *d, const struct connect_options *o, struct e
 
 	if (address_is(address, "mysql"))
 		return source_drover_mysql.open(&d->mysql, o, e);
-	if (address_is(address, "http") || address_is(address, "https"))
-		return drover_http.open(&d->link, o, e);
-	if (address[strspn(address, " ")] && !strstr(address, "://"))
-		return drover_native.open(&d->link, o, e);
+	if (drover_link_is_http(address) ||
+	    (address[strspn(address, " ")] && !strstr(address, "://")))
+		return drover_link_open(&d->link, o, e);
 	return err_set(e, ERR_INVALID,
 		       "the address of drover must be the path of a cluster.ini, "
 		       "http://127.0.0.1:8001 or mysql://127.0.0.1:3307");
@@ -103,7 +103,7 @@ static void version(struct source *s, char *ret_text, size_t size)
 	if (d->mysql)
 		d->mysql->kind->version(d->mysql, ret_text, size);
 	else
-		d->link->protocol->version(d->link, ret_text, size);
+		drover_link_version(d->link, ret_text, size);
 }
 
 /* --- values --- */
@@ -199,7 +199,7 @@ static int run(struct drover *d, bool writes, struct drover_answer *ret_answer, 
 		.writes = writes,
 	};
 
-	return d->link->protocol->run(d->link, &s, ret_answer, NULL, e);
+	return drover_link_run(d->link, &s, ret_answer, NULL, e);
 }
 
 /* Gives the errors of foreign keys their code. */
@@ -260,10 +260,12 @@ static int look(struct source *s, const struct data_table *t, struct source_foun
 	if (rc && rc != ERR_NOT_FOUND)
 		return fail(t, rc, e);
 	*ret_found = (struct source_found){.exists = rc == 0};
-	if (rc == 0 && a.rows_n)
-		ret_found->rows = a.values[0].type == VALUE_TEXT
-					  ? strtoull((const char *)a.values[0].s.p, NULL, 10)
-					  : (uint64_t)a.values[0].i;
+	if (rc || a.rows_n == 0)
+		return 0;
+	int64_t count = a.values[0].type == VALUE_INT ? a.values[0].i : 0;
+	if (a.values[0].type == VALUE_TEXT)
+		number_read(a.values[0].s, 0, &count, &(int){0});
+	ret_found->rows = (uint64_t)count;
 	return 0;
 }
 
@@ -274,7 +276,7 @@ static int create(struct source *s, const struct data_table *t, struct err *e)
 
 	if (d->mysql)
 		return d->mysql->kind->create(d->mysql, t, e);
-	const char *namespace = d->link->protocol->namespace(d->link);
+	const char *namespace = d->link->namespace;
 	int rc = 0;
 	clear_values(d);
 	if (strcmp(namespace, "main") != 0) {
@@ -384,15 +386,13 @@ static int insert(struct drover *d, const struct data_table *t, uint32_t rows_n,
 	struct drover_answer a;
 	int rc = end_values(d, e);
 
-	return rc ? rc : recode(d->link->protocol->run(d->link, &s, &a, bytes, e), e);
+	return rc ? rc : recode(drover_link_run(d->link, &s, &a, bytes, e), e);
 }
 
 /* About; in JSON it may be twice as much. */
 static size_t request_bytes(const struct drover *d, uint32_t rows_n)
 {
-	bool repeated = d->link->protocol == &drover_http;
-
-	return d->text.len + 10 * d->values_n + (repeated ? rows_n * d->statement.len : 0);
+	return d->text.len + 10 * d->values_n + (d->link->http ? rows_n * d->statement.len : 0);
 }
 
 static int drover_write(struct source *s, const struct source_batch *batch, uint64_t *bytes,
@@ -406,7 +406,7 @@ static int drover_write(struct source *s, const struct source_batch *batch, uint
 
 	if (d->mysql)
 		return d->mysql->kind->write(d->mysql, batch, bytes, e);
-	if (d->link->protocol == &drover_native)
+	if (!d->link->http)
 		most = SOURCE_BATCH_MAX;
 	else if (most > DROVER_STATEMENTS_MAX)
 		most = DROVER_STATEMENTS_MAX;

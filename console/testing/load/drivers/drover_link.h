@@ -30,25 +30,22 @@ struct drover_answer {
 };
 
 struct drover_link {
-	const struct drover_protocol *protocol;
-	uint32_t failed_row; /* of the last statement, from 1; 0: not known */
+	bool http;
+	const char *namespace; /* that the address names: "main" if it names none */
+	uint32_t failed_row;   /* of the last statement, from 1; 0: not known */
 	/* Set by the user of the link, for the next statements. Native only. */
 	bool returning; /* the rows of a write's RETURNING clause are wanted */
 	enum sql_step
 		step; /* of an interactive transaction; COMMIT and ROLLBACK have the text "" */
 };
 
-struct drover_protocol {
-	int (*open)(struct drover_link **ret_link, const struct connect_options *o, struct err *e);
-	void (*close)(struct drover_link *l);
-	void (*version)(struct drover_link *l, char *ret_text, size_t size);
-	/* Adds the bytes of the request to *bytes, which may be NULL. */
-	int (*run)(struct drover_link *l, const struct drover_statement *s,
-		   struct drover_answer *ret_answer, uint64_t *bytes, struct err *e);
-	/* The namespace that the address names: "main" if it names none. */
-	const char *(*namespace)(const struct drover_link *l);
-};
-
-extern const struct drover_protocol drover_native, drover_http;
+/* An address that is not an HTTP or HTTPS URL is the path of a cluster file. */
+bool drover_link_is_http(const char *address);
+int drover_link_open(struct drover_link **ret_link, const struct connect_options *o, struct err *e);
+void drover_link_close(struct drover_link *l);
+void drover_link_version(struct drover_link *l, char *ret_text, size_t size);
+/* Adds the bytes of the request to *bytes, which may be NULL. */
+int drover_link_run(struct drover_link *l, const struct drover_statement *s,
+		    struct drover_answer *ret_answer, uint64_t *bytes, struct err *e);
 
 #endif

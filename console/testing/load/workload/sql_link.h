@@ -54,7 +54,7 @@ struct sql_protocol {
 
 /* Their sources are links. Only open, close and version are set. */
 extern const struct source_kind sql_link_mysql, sql_link_postgresql, sql_link_drover_mysql,
-	sql_link_drover_http, sql_link_drover_native;
+	sql_link_drover;
 
 /* Makes the content of s->text the value, as VALUE_TEXT or VALUE_BLOB. ERR_LIMIT: it is too long.
  */

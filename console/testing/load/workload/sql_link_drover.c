@@ -19,12 +19,6 @@ static struct over_drover *of(void *link)
 	return link;
 }
 
-static int run(struct over_drover *d, const struct drover_statement *s,
-	       struct drover_answer *ret_answer, struct err *e)
-{
-	return d->link->protocol->run(d->link, s, ret_answer, NULL, e);
-}
-
 /* A transaction begins with its first statement. */
 static int control(struct sql_link *l, enum sql_control what, struct err *e)
 {
@@ -35,7 +29,7 @@ static int control(struct sql_link *l, enum sql_control what, struct err *e)
 
 	if (d->link->step == SQL_STEP_NEXT) {
 		d->link->step = what == SQL_CONTROL_COMMIT ? SQL_STEP_COMMIT : SQL_STEP_ROLLBACK;
-		rc = run(d, &s, &a, e);
+		rc = drover_link_run(d->link, &s, &a, NULL, e);
 	}
 	d->link->step = what == SQL_CONTROL_BEGIN ? SQL_STEP_FIRST : SQL_STEP_NONE;
 	return rc;
@@ -53,7 +47,7 @@ static int prepare(struct sql_link *l, const struct sql_query *q, struct err *e)
 	s.text = text;
 	for (uint32_t i = 0; i < q->inputs_n; i++)
 		d->values[i] = value_null();
-	int rc = run(d, &s, &a, e);
+	int rc = drover_link_run(d->link, &s, &a, NULL, e);
 	free(text);
 	return rc;
 }
@@ -71,7 +65,7 @@ static int execute(struct sql_link *l, const struct sql_query *q, struct sql_slo
 
 	for (uint32_t i = 0; i < q->inputs_n; i++)
 		d->values[i] = slots[q->inputs[i]].value;
-	int rc = run(d, &s, &a, e);
+	int rc = drover_link_run(d->link, &s, &a, NULL, e);
 	/* After a conflict the node has already ended the transaction. */
 	if (d->link->step != SQL_STEP_NONE)
 		d->link->step = rc == ERR_CONFLICT ? SQL_STEP_NONE : SQL_STEP_NEXT;
@@ -87,15 +81,14 @@ static int execute(struct sql_link *l, const struct sql_query *q, struct sql_slo
 
 static const struct sql_protocol protocol = {NULL, prepare, execute, control};
 
-static int open_as(const struct source_kind *kind, const struct drover_protocol *over,
-		   struct source **ret_source, const struct connect_options *o, struct err *e)
+static int open_link(struct source **ret_source, const struct connect_options *o, struct err *e)
 {
 	struct over_drover *d = calloc(1, sizeof *d);
 
 	if (!d)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
-	d->base = (struct sql_link){.base.kind = kind, .protocol = &protocol};
-	int rc = over->open(&d->link, o, e);
+	d->base = (struct sql_link){.base.kind = &sql_link_drover, .protocol = &protocol};
+	int rc = drover_link_open(&d->link, o, e);
 	if (rc) {
 		free(d);
 		return rc;
@@ -105,39 +98,21 @@ static int open_as(const struct source_kind *kind, const struct drover_protocol 
 	return 0;
 }
 
-static int open_http(struct source **ret_source, const struct connect_options *o, struct err *e)
-{
-	return open_as(&sql_link_drover_http, &drover_http, ret_source, o, e);
-}
-
-static int open_native(struct source **ret_source, const struct connect_options *o, struct err *e)
-{
-	return open_as(&sql_link_drover_native, &drover_native, ret_source, o, e);
-}
-
 static void close_link(struct source *s)
 {
-	of(s)->link->protocol->close(of(s)->link);
+	drover_link_close(of(s)->link);
 	free(s);
 }
 
 static void version(struct source *s, char *ret_text, size_t size)
 {
-	of(s)->link->protocol->version(of(s)->link, ret_text, size);
+	drover_link_version(of(s)->link, ret_text, size);
 }
 
-const struct source_kind sql_link_drover_http = {
+const struct source_kind sql_link_drover = {
 	.name = "drover",
 	.text = "drover",
-	.open = open_http,
-	.close = close_link,
-	.version = version,
-};
-
-const struct source_kind sql_link_drover_native = {
-	.name = "drover",
-	.text = "drover",
-	.open = open_native,
+	.open = open_link,
 	.close = close_link,
 	.version = version,
 };

@@ -1,6 +1,7 @@
 #include "console/testing/load/workload/sql_workload_state.h"
 
 #include "console/client/address.h"
+#include "console/testing/load/drivers/drover_link.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -303,7 +304,7 @@ static int read_operation(struct sql_reading *r, const struct tree *node, struct
 	if (!rc && weight)
 		rc = schema_real(&r->file, weight, "'weight'", WEIGHT_MAX, &o->weight);
 	o->weights = o->weight + (o > r->w->operations ? o[-1].weights : 0);
-	if (!rc && transaction && r->w->source == &sql_link_drover_http)
+	if (!rc && transaction && r->w->over_http)
 		rc = schema_refuse(
 			&r->file, transaction,
 			"'%s' is a transaction, which a workload cannot run over HTTP; use "
@@ -385,8 +386,8 @@ static int choose_source(struct sql_workload *w, const struct source_kind *targe
 	} else if (address_is(address, "mysql")) {
 		w->source = &sql_link_drover_mysql;
 	} else {
-		bool http = address_is(address, "http") || address_is(address, "https");
-		w->source = http ? &sql_link_drover_http : &sql_link_drover_native;
+		w->source = &sql_link_drover;
+		w->over_http = drover_link_is_http(address);
 		w->dialect = SQL_OF_DROVER;
 	}
 	return 0;

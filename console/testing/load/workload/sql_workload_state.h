@@ -101,6 +101,7 @@ struct sql_workload {
 	const char *path;
 	const struct schema *schema;
 	const struct source_kind *source;
+	bool over_http; /* which has no interactive transactions */
 	enum sql_dialect dialect;
 	const char *isolation; /* NULL: the server's default */
 	unsigned isolation_line;
