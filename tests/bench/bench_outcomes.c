@@ -4,11 +4,15 @@
 #include "tests/bench/bench.h"
 
 #include "console/cli/cli.h"
-#include "console/testing/check/protocol_client.h"
+#include "console/client/libmariadb.h"
+#include "console/client/mysql_link.h"
+#include "console/testing/check/http_writer.h"
 
+#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <sys/socket.h>
 
 #define PER_NODE 21 /* number of writers */
 #define WRITERS (PER_NODE * BENCH_NODES)
@@ -40,7 +44,9 @@ static atomic_bool cut;
 
 struct writer {
 	enum way way;
-	struct protocol_client *protocol;
+	struct http_writer http;
+	struct mysql_address address;
+	struct mysql_link mysql;
 	struct client *client;
 	struct caller *caller;
 	unsigned chance;
@@ -63,6 +69,34 @@ static int write_native(struct writer *w, const char *sql)
 	return rc;
 }
 
+/* The library's timeouts are whole seconds, so this waits for the response itself. */
+static int write_mysql(struct writer *w, const char *sql, uint32_t wait_ms)
+{
+	struct mysql_link *l = &w->mysql;
+
+	if (!l->connection && (mysql_link_connect(l, &w->address, ANSWER_MS, NULL) ||
+			       mysql_choose(l, "main", NULL))) {
+		mysql_link_close(l);
+		return ERR_UNREACHABLE;
+	}
+	struct pollfd p = {.fd = maria.socket(l->connection), .events = POLLIN};
+	if (maria.send_query(l->connection, sql, strlen(sql)) == 0 &&
+	    poll(&p, 1, (int)wait_ms) > 0) {
+		if (!maria.read_response(l->connection))
+			return 0;
+		/* 1105 is also used for errors without a number of their own, whose outcome is
+		 * uncertain too. The library's own numbers are those from 2000 to 2999. */
+		unsigned number = maria.number(l->connection);
+		if (number / 1000 != 2)
+			return number == 1105 ? ERR_UNKNOWN_OUTCOME : ERR_REFUSED;
+	}
+	/* Like a client that dies, it sends no COM_QUIT. */
+	if (maria.socket(l->connection) == p.fd)
+		shutdown(p.fd, SHUT_RDWR);
+	mysql_link_close(l);
+	return ERR_UNKNOWN_OUTCOME;
+}
+
 static int write_row(struct writer *w, unsigned id, uint32_t wait_ms)
 {
 	char sql[80];
@@ -70,13 +104,14 @@ static int write_row(struct writer *w, unsigned id, uint32_t wait_ms)
 	snprintf(sql, sizeof sql, "INSERT INTO told VALUES(%u)", id);
 	if (w->way == BY_RPC)
 		return write_native(w, sql);
-	if (w->way != BY_COMMIT)
-		return protocol_client_run(w->protocol, sql, wait_ms, NULL);
+	if (w->way == BY_HTTP)
+		return http_writer_run(&w->http, sql, wait_ms);
+	if (w->way == BY_MYSQL)
+		return write_mysql(w, sql, wait_ms);
 	/* Nothing can have been committed before COMMIT is sent. */
-	if (protocol_client_run(w->protocol, "BEGIN", ANSWER_MS, NULL) ||
-	    protocol_client_run(w->protocol, sql, ANSWER_MS, NULL))
+	if (write_mysql(w, "BEGIN", ANSWER_MS) || write_mysql(w, sql, ANSWER_MS))
 		return ERR_CONFLICT;
-	return protocol_client_run(w->protocol, "COMMIT", wait_ms, NULL);
+	return write_mysql(w, "COMMIT", wait_ms);
 }
 
 /* Writes until one write has ended that overlapped with the cut. */
@@ -101,7 +136,8 @@ static void *run_writer(void *arg)
 
 static int make_writers(struct bench *b, struct writer *writers)
 {
-	int rc = 0;
+	int rc = maria_load(&b->err);
+	char url[80];
 
 	for (unsigned i = 0; i < WRITERS && !rc; i++) {
 		struct writer *w = &writers[i];
@@ -113,16 +149,14 @@ static int make_writers(struct bench *b, struct writer *writers)
 		unsigned port = conf_address_port(n->peer);
 		w->way = i / BENCH_NODES % WAYS;
 		w->chance = i + 1;
-		if (w->way == BY_RPC)
+		w->http.port = (uint16_t)(port + 2);
+		snprintf(url, sizeof url, "mysql://root@127.0.0.1:%u?ssl-mode=DISABLED", port + 3);
+		rc = mysql_address_parse(&w->address, &(struct connect_options){.address = url},
+					 &b->err);
+		if (w->way == BY_RPC && !rc)
 			rc = client_new(&w->client, &o, &b->err);
 		if (w->way == BY_RPC && !rc)
 			rc = caller_new(&w->caller, w->client, &b->err);
-		else if (w->way == BY_HTTP)
-			rc = protocol_client_new(&w->protocol, PROTOCOL_HTTP, (uint16_t)(port + 2),
-						 &b->err);
-		else if (!rc)
-			rc = protocol_client_new(&w->protocol, PROTOCOL_MYSQL, (uint16_t)(port + 3),
-						 &b->err);
 	}
 	return rc;
 }
@@ -130,7 +164,8 @@ static int make_writers(struct bench *b, struct writer *writers)
 static void free_writers(struct writer *writers)
 {
 	for (unsigned i = 0; i < WRITERS; i++) {
-		protocol_client_free(writers[i].protocol);
+		http_writer_disconnect(&writers[i].http);
+		mysql_link_close(&writers[i].mysql);
 		caller_free(writers[i].caller);
 		client_free(writers[i].client);
 	}

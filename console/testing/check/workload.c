@@ -1,7 +1,7 @@
 #include "console/testing/check/workload.h"
 
 #include "common/clock.h"
-#include "console/testing/check/protocol_client.h"
+#include "console/testing/check/http_writer.h"
 #include "console/testing/check/txn_client.h"
 #include "console/testing/check/workload_op.h"
 
@@ -24,7 +24,7 @@
 #define SLICE_MS 20	   /* maximum delay before a pausing process notices workloads_stop */
 #define FAILED_PAUSE_MS 10 /* after a request that failed at once */
 #define ANSWER_MAX (1u << 20)
-#define PROTOCOL_MS 15000 /* by then a node has reported the outcome of a request */
+#define HTTP_MS 15000 /* by then a node has reported the outcome of a request */
 
 struct workload;
 
@@ -32,8 +32,8 @@ struct process {
 	struct workload *workload;
 	uint32_t number;
 	struct caller *caller;
-	struct protocol_client *protocol; /* NULL: all requests go through the caller */
-	struct txn_client *txn;		  /* with an isolation level, instead of those two */
+	struct http_writer http; /* port 0: all requests go through the caller */
+	struct txn_client *txn;	 /* with an isolation level, instead of those two */
 	struct workload_memory memory;
 	pthread_t thread;
 	bool running;
@@ -131,7 +131,7 @@ static void count(struct workload *w, enum history_outcome outcome)
 }
 
 /* Adds a value to a set over HTTP. */
-static enum history_outcome add_by_protocol(struct process *p)
+static enum history_outcome add_over_http(struct process *p)
 {
 	const struct value *v = p->op.values[0];
 	char sql[200];
@@ -139,7 +139,7 @@ static enum history_outcome add_by_protocol(struct process *p)
 	snprintf(sql, sizeof sql, "INSERT INTO %s.members(k, v) VALUES(%" PRId64 ", %" PRId64 ")",
 		 p->op.namespace, v[0].i, v[1].i);
 	p->result.result = (struct history_result){0};
-	int status = protocol_client_run(p->protocol, sql, PROTOCOL_MS, NULL);
+	int status = http_writer_run(&p->http, sql, HTTP_MS);
 	return status == 0		       ? HISTORY_OK
 	       : status == ERR_UNKNOWN_OUTCOME ? HISTORY_UNKNOWN
 					       : HISTORY_FAIL;
@@ -183,7 +183,7 @@ static int do_op(struct process *p, enum history_outcome *ret_outcome, struct er
 	struct workload *w = p->workload;
 
 	/* The caller's session does not know what was added over HTTP. */
-	if (p->protocol && p->op.level == SQL_SESSION) {
+	if (p->http.port && p->op.level == SQL_SESSION) {
 		p->op.level = SQL_LINEARIZABLE;
 		p->op.call.level = HISTORY_LINEARIZABLE;
 	}
@@ -193,8 +193,8 @@ static int do_op(struct process *p, enum history_outcome *ret_outcome, struct er
 	atomic_fetch_add(&w->open, 1);
 	if (p->txn)
 		*ret_outcome = transact(p);
-	else if (p->protocol && p->op.call.op == HISTORY_ADD)
-		*ret_outcome = add_by_protocol(p);
+	else if (p->http.port && p->op.call.op == HISTORY_ADD)
+		*ret_outcome = add_over_http(p);
 	else
 		*ret_outcome = ask(p);
 	rc = history_complete(w->history, p->number, *ret_outcome,
@@ -328,9 +328,8 @@ static int make_processes(struct workloads *ws, unsigned index, struct err *e)
 			rc = txn_client_new(&p->txn, &w->txn, i, &p->memory.random, e);
 		else
 			rc = caller_new(&p->caller, ws->clients[i % ws->clients_n], e);
-		if (!rc && w->kind == HISTORY_SET && ws->o.http_n)
-			rc = protocol_client_new(&p->protocol, PROTOCOL_HTTP,
-						 ws->o.http[i % ws->o.http_n], e);
+		if (w->kind == HISTORY_SET && ws->o.http_n)
+			p->http.port = ws->o.http[i % ws->o.http_n];
 	}
 	return rc;
 }
@@ -464,7 +463,7 @@ void workloads_free(struct workloads *ws)
 		struct workload *w = &ws->each[kind];
 		for (uint32_t i = 0; i < w->processes_n; i++) {
 			caller_free(w->processes[i].caller);
-			protocol_client_free(w->processes[i].protocol);
+			http_writer_disconnect(&w->processes[i].http);
 			txn_client_free(w->processes[i].txn);
 			buf_done(&w->processes[i].body);
 		}
