@@ -94,6 +94,18 @@ mariadb --no-defaults -h 127.0.0.1 -P $((base + 3)) -u root main -e 'CREATE TABL
 run_is 0 "times with a fraction work as keys of MySQL tables in drover's own protocol" load run times.yaml --duration 100ms
 url=http://127.0.0.1:$((base + 2)) run_is 0 'and over HTTP' load run times.yaml --replace --duration 100ms
 run_is 0 'and are verified' load verify times.yaml
+# A sale needs a clerk of its shop, and the keys of clerks allow two rows. So shops get two, and openings four.
+query 'CREATE TABLE shops (id int PRIMARY KEY);
+	CREATE TABLE openings (shop int REFERENCES shops, late boolean, PRIMARY KEY (shop, late));
+	CREATE TABLE clerks (shop int REFERENCES shops, id int, head boolean NOT NULL UNIQUE, PRIMARY KEY (shop, id));
+	CREATE TABLE sales (shop int REFERENCES shops, id int, clerk int NOT NULL, PRIMARY KEY (shop, id),
+		FOREIGN KEY (shop, clerk) REFERENCES clerks (shop, id))'
+run_is 0 "a table's rows are limited to fit another's keys" \
+	"$DROVER" load schema "$url" --tables openings,sales --file shops.yaml
+like "$err" 'shops: sales needs a row of clerks for each of its rows, which allows at most 2 ' 'with the reason'
+run_is 0 'and the tables are filled' load run shops.yaml
+is "$(query 'SELECT (SELECT count(*) FROM shops), (SELECT count(*) FROM openings), count(*) FROM sales')" \
+	$'2\t4\t60' 'each as far as it can be'
 target=mysql url=$MARIADB/app
 mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e 'CREATE DATABASE app'
 application 'int AUTO_INCREMENT PRIMARY KEY'

@@ -26,9 +26,8 @@ for address in "$C/cluster.ini?namespace={}" "http://127.0.0.1:$((base + 2))/{}"
 	try 2 drover-mysql "$address"
 done
 
-# A key of müll needs a row of users for each row of b, but users' keys allow fewer rows than b gets.
+# A key of müll needs a row of users for each row of b, so the limit on users' rows must apply to b too.
 seed=711923
-SEEDS=1 expect_failure "'load schema' does not reduce a table's rows to fit another's keys" \
-	try 1 drover-mysql "mysql://root@127.0.0.1:$((base + 3))/{}"
+SEEDS=1 try 1 drover-mysql "mysql://root@127.0.0.1:$((base + 3))/{}"
 
 finish

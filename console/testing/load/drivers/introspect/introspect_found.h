@@ -58,7 +58,8 @@ struct found_table {
 	struct found_key *keys;
 	struct found_note *notes;
 	bool chosen, visited;
-	uint64_t rows_max; /* 0: no limit */
+	uint64_t rows_max;	 /* 0: no limit */
+	const char *rows_reason; /* for that limit; NULL: there is none */
 	struct found_table *next;
 };
 

@@ -1,6 +1,8 @@
 /* Writes the schema file, and reads it again to be sure that it can be used. */
 #include "console/testing/load/drivers/introspect/introspect_found.h"
 
+#include "console/testing/load/datagen/key_part.h"
+
 #include <ctype.h>
 #include <inttypes.h>
 
@@ -208,7 +210,7 @@ static int try_rows(struct schema *s, uint32_t table, uint64_t n, struct err *e)
 static int limit_rows(struct found_database *d, struct schema *s, uint32_t table, struct err *e)
 {
 	struct found_table *t = introspect_table(d, s->tables[table].name);
-	uint64_t fits = 1, too_many = ROWS_TRIED;
+	uint64_t fits = 1, too_many = schema_rows(&s->tables[table], ROWS_TRIED);
 
 	if (try_rows(s, table, too_many, NULL) == 0)
 		return 0;
@@ -220,10 +222,26 @@ static int limit_rows(struct found_database *d, struct schema *s, uint32_t table
 	if (rc)
 		return rc;
 	t->rows_max = fits;
-	introspect_note(
-		d, &t->notes,
-		introspect_text(d, "its keys allow at most %" PRIu64 " generated rows", fits));
+	t->rows_reason = "its keys allow";
 	return 0;
+}
+
+/* The parent of a link needs a row for each row of the link's scope (key_part.h). If a parent of t
+ * has too few, this limits the scope's table and returns true. */
+static bool limit_scope(struct found_database *d, struct schema *s, const struct data_table *t)
+{
+	for (const struct key_part *p = t->parts; p; p = p->next) {
+		if (!p->scope || p->parent == t || p->parent->rows >= p->scope->parent->rows)
+			continue;
+		struct data_table *scope = &s->tables[p->scope->parent - s->tables];
+		struct found_table *found = introspect_table(d, scope->name);
+		found->rows_max = scope->rows = p->parent->rows;
+		found->rows_reason = introspect_text(
+			d, "%s needs a row of %s for each of its rows, which allows", t->name,
+			p->parent->name);
+		return true;
+	}
+	return false;
 }
 
 static int check_file(struct found_database *d, const struct buf *file, const char *path,
@@ -232,9 +250,22 @@ static int check_file(struct found_database *d, const struct buf *file, const ch
 	struct schema *s = NULL;
 	int rc = schema_parse(&s, buf_slice(file), path, e);
 
+	/* Parents first. A new limit for a scope affects the tables that refer to it, so all are
+	 * tried again. That ends, because limits only fall. */
 	for (uint32_t rank = 1; !rc && rank <= s->tables_n; rank++) {
-		for (uint32_t i = 0; i < s->tables_n && !rc; i++)
-			rc = s->tables[i].rank == rank ? limit_rows(d, s, i, e) : 0;
+		uint32_t i = 0;
+		while (s->tables[i].rank != rank)
+			i++;
+		if (limit_scope(d, s, &s->tables[i]))
+			rank = 0;
+		else
+			rc = limit_rows(d, s, i, e);
+	}
+	for (struct found_table *t = d->tables; t; t = t->next) {
+		if (t->rows_max)
+			introspect_note(d, &t->notes,
+					introspect_text(d, "%s at most %" PRIu64 " generated rows",
+							t->rows_reason, t->rows_max));
 	}
 	schema_free(s);
 	return rc;
