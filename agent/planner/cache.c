@@ -113,6 +113,8 @@ static bool suits_param(const struct plan *d, uint64_t bit, const struct param *
 	       (!(d->time_params & bit) || compare_suits_time(p, true)) &&
 	       !(d->stringless_params & bit && params_is_string(p)) &&
 	       !((params_is_double(p) ? d->realless_params : d->real_params) & bit) &&
+	       !((params_is_large(p) ? d->no_large_params : d->no_lookalike_params) & bit &&
+		 params_looks_large(p)) &&
 	       !(d->unambiguous_params & bit &&
 		 (params_is_text_with_zero(p) || params_looks_large(p)));
 }

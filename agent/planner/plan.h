@@ -122,6 +122,7 @@ struct plan_column {
 	bool merged;	/* its query is one that MySQL merges into an outer one */
 	bool quotient;	/* of a query in FROM: it has more digits than it shows */
 	bool fraction;	/* of a query in FROM: typed.fraction */
+	bool has_hex;	/* typed.has_hex */
 	bool computed;	/* by a view, subquery or UNION, so it may not fit its type */
 	bool coercible; /* a string literal: the other operand decides the collation */
 	bool dumped;	/* a dump must be able to tell reals from integers: dump/dump_rows.h */
@@ -247,9 +248,11 @@ struct plan {
 	bool authorized, checked;
 	/* The parameters assumed to be strings, numbers, operands of exact arithmetic, anything but
 	 * blobs that may mean something else (param.h), dates, times, anything but numbers,
-	 * anything but strings, doubles, and anything but doubles, by plan_param_bit. */
+	 * anything but strings, doubles, anything but doubles, anything but large numbers, and
+	 * anything but strings that look like those, by plan_param_bit. */
 	uint64_t text_params, number_params, sum_params, unambiguous_params, date_params,
-		time_params, bytes_params, stringless_params, real_params, realless_params;
+		time_params, bytes_params, stringless_params, real_params, realless_params,
+		no_large_params, no_lookalike_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
 	struct buf sql;	 /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];

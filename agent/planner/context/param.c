@@ -29,7 +29,7 @@ bool params_suits_number(const struct param *p)
 	if (p->value.type == VALUE_REAL)
 		return fabs(p->value.r) < 0x1p63;
 	if (p->value.type != VALUE_TEXT)
-		return p->value.type != VALUE_BLOB || (p->type & 0xff) != TYPE_LONGLONG;
+		return !params_looks_large(p);
 	if (s.n == 0 || number_length(s) != s.n || fabs(number_of_text(s)) >= 9.2e18)
 		return false;
 	return s.n <= 15 || !memchr(s.p, '.', s.n);
@@ -37,7 +37,7 @@ bool params_suits_number(const struct param *p)
 
 bool params_suits_bytes(const struct param *p)
 {
-	return p->value.type != VALUE_INT && p->value.type != VALUE_REAL;
+	return p->value.type != VALUE_INT && p->value.type != VALUE_REAL && !params_is_large(p);
 }
 
 bool params_suits_sum(const struct param *p)
@@ -54,8 +54,12 @@ bool params_suits_sum(const struct param *p)
 
 bool params_is_text_with_zero(const struct param *p)
 {
-	return p->value.type == VALUE_BLOB && (p->type & 0xff) != TYPE_LONGLONG &&
-	       value_is_utf8(p->value.s);
+	return p->value.type == VALUE_BLOB && !params_is_large(p) && value_is_utf8(p->value.s);
+}
+
+bool params_is_large(const struct param *p)
+{
+	return p->value.type == VALUE_BLOB && (p->type & 0xff) == TYPE_LONGLONG;
 }
 
 bool params_looks_large(const struct param *p)

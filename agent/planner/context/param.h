@@ -27,7 +27,7 @@ bool params_suits_bytes(const struct param *p);
 bool params_suits_sum(const struct param *p);
 /* Is it a blob only because of a zero byte? */
 bool params_is_text_with_zero(const struct param *p);
-/* A large number (common/mysql/number.h), or a string with the bytes of one. */
-bool params_looks_large(const struct param *p);
+bool params_is_large(const struct param *p);	/* a number from 2^63 on: common/mysql/number.h */
+bool params_looks_large(const struct param *p); /* that, or a string with the bytes of one */
 
 #endif

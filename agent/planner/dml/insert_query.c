@@ -22,6 +22,7 @@ static size_t put_value(struct emit *m, struct insert *in, const struct plan_col
 			  .type = c->type,
 			  .not_null = c->flags & MY_NOT_NULL,
 			  .quotient = c->quotient,
+			  .has_hex = c->has_hex,
 			  .column = c->original.n || c->quotient ? &from : NULL};
 	size_t at = m->out->len;
 

@@ -359,7 +359,9 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 	/* my_store takes some blobs of eight bytes for large numbers. */
 	if (my_type_text(column->type))
 		v = parameter_as_string(m, v);
-	if (my_type_text(column->type) && my_type_binary(v.type))
+	if (my_type_binary(v.type) &&
+	    (my_type_text(column->type) ||
+	     (my_type_number(column->type) && !v.has_hex && emit_may_correct(m))))
 		v.term = TERM(m, "CAST(% AS TEXT)", v);
 	if (is_stamp(m, column) && !v.not_null)
 		v.term = TERM(m, "ifnull(%,%)", v, stamp(m, column));

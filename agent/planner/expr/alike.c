@@ -132,6 +132,7 @@ struct typed alike_end(struct emit *m, const struct alike *given)
 	uint32_t length = 0;
 
 	all.hex = a->chooses && my_type_binary(all.type) && emit_is_revised(m);
+	all.has_hex = false;
 	all.dated &= a->chooses;
 	all.of_json = a->chooses && typed_is_text(all) && emit_may_correct(m);
 	for (const struct alike_part *p = a->first; p; p = p->next) {
@@ -140,6 +141,7 @@ struct typed alike_end(struct emit *m, const struct alike *given)
 		uint32_t n = typed_length(p->value);
 		length = n > length ? n : length;
 		all.hex &= p->value.hex || typed_is_null(p->value);
+		all.has_hex |= a->chooses && p->value.has_hex;
 		term_add(m, list, p->before);
 		term_add(m, list, convert(m, p->value, all));
 	}

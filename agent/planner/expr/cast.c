@@ -154,6 +154,8 @@ static struct typed prepared(struct emit *m, struct typed t, unsigned word)
 	bool integer = word == W_BIGINT || word == W_INT;
 	bool fraction = word == W_DECIMAL || word == W_DOUBLE || word == W_FLOAT;
 
+	if (integer || fraction)
+		t = convert_from_bytes(m, t);
 	if (integer)
 		t = times_to_seconds(m, parameter_as_double(m, t));
 	if (t.digits || t.hex || typed_is_double(t) ||

@@ -17,7 +17,7 @@
 
 enum way {
 	AS_THEY_ARE,
-	AS_NUMBERS,
+	AS_NUMBERS, /* this and the next three compare numbers */
 	AS_DOUBLES,
 	AS_KEYS,
 	AS_ORDERED,
@@ -536,6 +536,8 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 	struct typed v = my_type_number(with.type) ? convert_unquote(m, t) : t;
 
 	m->warns |= typed_is_text(t) && my_type_number(with.type);
+	if (form && way >= AS_NUMBERS && way <= AS_ORDERED && !(m->strict && is_short_bytes(m, t)))
+		v = convert_from_bytes(m, v);
 	/* It keeps all digits of a number, and does not read '09:30:00' as a time. */
 	if (typed_is_text(t) && with.keyed && with.type.length - with.type.scale < 35 && !m->plain)
 		v.term = TERM(m, m->strict ? "my_as_decimal(%,65,30,1)" : "my_as_decimal(%,65,30)",

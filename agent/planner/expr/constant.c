@@ -134,6 +134,7 @@ static struct typed hexadecimal(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_constant(MY_VARBINARY, (x->text.n + 1) / 2);
 
+	t.has_hex = true;
 	t.hex = !(x->flags & AST_F_QUOTED &&
 		  m->older); /* SQLite's tables have blobs in any column */
 	return VALUE(m, t, x->text.n % 2 ? "x'0%'" : "x'%'", x->text);
@@ -147,7 +148,7 @@ static struct typed bits(struct emit *m, const struct ast *x)
 
 	for (size_t i = 0; bytes && i < x->text.n; i++)
 		bytes[n - 1 - i / 8] |= (uint8_t)((x->text.p[x->text.n - 1 - i] == '1') << i % 8);
-	t.hex = true;
+	t.hex = t.has_hex = true;
 	return typed_with(t, term_blob(m, slice_of(bytes, n)));
 }
 
@@ -174,6 +175,8 @@ static struct typed introduced(struct emit *m, const struct ast *x)
 		t = collate_convert(m, t, x->text);
 		t.coercion = 4;
 		t.not_null = true;
+	} else if (emit_may_correct(m)) {
+		t.hex = t.has_hex = false; /* _binary x'41' is never a number */
 	}
 	return t;
 }

@@ -93,10 +93,20 @@ static struct typed choice_to_number(struct emit *m, struct typed t)
 		     set ? "my_set_bits(%%)" : "(CASE %% WHEN '' THEN 0 END)", t, values);
 }
 
+struct typed convert_from_bytes(struct emit *m, struct typed t)
+{
+	t = parameter_as_string(m, t);
+	/* No string from x'80' on begins with a digit, so all of them are worth 0. */
+	return my_type_binary(t.type) && !t.has_hex && emit_may_correct(m)
+		       ? VALUE(m, t, "min(%,x'80')", t)
+		       : t;
+}
+
 struct typed convert_to_number(struct emit *m, struct typed t)
 {
 	struct typed r;
 
+	t = convert_from_bytes(m, t);
 	if (t.type.validated)
 		emit_fail(m, 1210, "HY000", "A geometry is not a number; use ST_X or ST_Y");
 	if (typed_is_choice(t))
@@ -179,6 +189,7 @@ struct typed convert_to_json(struct emit *m, struct typed t)
 
 struct typed convert_to_truth(struct emit *m, struct typed t)
 {
+	t = t.hex && emit_may_correct(m) ? convert_to_number(m, t) : convert_from_bytes(m, t);
 	const struct term *term = parameter_as_number(m, t).term;
 
 	/* '00:00:01' begins with 0 and is true all the same. */
@@ -220,7 +231,7 @@ struct typed convert_for_column(struct emit *m, struct typed t, const struct my_
 	bool text = column->base >= MY_CHAR && column->base != MY_ENUM && column->base != MY_SET;
 	bool number = my_type_number(*column), whole = my_type_whole(*column);
 
-	t = parameter_extreme(m, t, *column);
+	t = parameter_stored(m, parameter_extreme(m, t, *column), *column);
 	if (my_type_number(t.type) && t.type.base != MY_BIT && text) {
 		if (t.type.base == MY_DOUBLE && !t.column)
 			t.type.scale = MY_SCALE_NONE;

@@ -16,6 +16,9 @@ struct typed convert_settle(struct emit *m, struct typed t);
 struct typed convert_mark(struct emit *m, struct typed t);
 /* For a function that takes any type, and can tell them apart only by the value. */
 struct typed convert_to_argument(struct emit *m, struct typed t);
+/* Where a number belongs: keeps eight bytes from passing for a large one (common/mysql/number.h).
+ * The result is a string with the same numeric value. */
+struct typed convert_from_bytes(struct emit *m, struct typed t);
 struct typed convert_to_number(struct emit *m, struct typed t);
 struct typed convert_to_text(struct emit *m, struct typed t); /* as MySQL shows it */
 struct typed convert_to_json(struct emit *m, struct typed t);

@@ -226,7 +226,8 @@ static struct typed bitwise(struct emit *m, const struct ast *x, const char *fun
 			    const char *sign)
 {
 	const struct ast *second = x->first->next;
-	struct typed a = resolve(m, x->first), b = second ? resolve(m, second) : a;
+	struct typed a = parameter_as_string(m, resolve(m, x->first));
+	struct typed b = second ? parameter_as_string(m, resolve(m, second)) : a;
 	struct typed t = typed_whole(21, true);
 	bool shifts = *sign == '<' || *sign == '>';
 

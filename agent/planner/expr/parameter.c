@@ -147,6 +147,20 @@ struct typed parameter_as_string(struct emit *m, struct typed t)
 	return p ? with_meaning(m, p, t) : t;
 }
 
+struct typed parameter_stored(struct emit *m, struct typed t, struct my_type column)
+{
+	bool bytes = my_type_binary(column);
+
+	if (!is_untyped(m, t) || !(bytes || my_type_number(column)))
+		return t;
+
+	const struct param *p = param_of(m, t.node);
+	*(bytes ? &m->d->no_large_params : &m->d->no_lookalike_params) |=
+		plan_param_bit(t.node->number);
+	return p && params_looks_large(p) && params_is_large(p) == bytes ? parameter_as_string(m, t)
+									 : t;
+}
+
 struct typed parameter_passed(struct emit *m, struct typed t)
 {
 	const struct param *blob = misread_blob(m, t);
@@ -270,7 +284,9 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 		m->d->uncacheable |= fixed;
 		if (!p || (params_suits_number(p) && !(fixed && p->type == TYPE_NEWDECIMAL)))
 			return t;
-		if (!as_sent(m, p, &t))
+		if (params_looks_large(p) && !params_is_large(p))
+			t = VALUE(m, collate_text(m), "CAST(% AS TEXT)", t);
+		else if (!as_sent(m, p, &t))
 			t = typed_with(p->value.type == VALUE_REAL ? typed_of(MY_DOUBLE)
 								   : collate_text(m),
 				       t.term);
@@ -310,7 +326,8 @@ struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed
 	if (t.param && !is_returned(m) && (!p || params_suits_sum(p)))
 		return VALUE(m, t, "(%+0)", t);
 	m->d->uncacheable = true;
-	if (!p || p->value.type != VALUE_TEXT)
+	t = convert_from_bytes(m, t);
+	if (!p || params_is_large(p) || (p->value.type != VALUE_TEXT && !params_looks_large(p)))
 		return t;
 
 	struct decimal d = decimal_of_int(0);
@@ -318,8 +335,7 @@ struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed
 	decimal_read(p->value.s, &d);
 	exact.type.length = DECIMAL_PARAM_DIGITS;
 	exact.type.scale = (uint8_t)(d.scale < DECIMAL_PARAM_SCALE ? d.scale : DECIMAL_PARAM_SCALE);
-	exact.loose = (p->type & 0xff) != TYPE_NEWDECIMAL &&
-		      !(params_suits_sum(p) && my_type_whole(with.type));
+	exact.loose = params_is_string(p) && !(params_suits_sum(p) && my_type_whole(with.type));
 	m->warns = true;
 	return VALUE(m, exact, "my_as_decimal(%,%,%%)", t, exact.type.length, exact.type.scale,
 		     m->strict ? ",1" : "");

@@ -17,6 +17,8 @@ struct typed parameter_passed(struct emit *m, struct typed t);
  * belongs, these and bytes that look like such an integer get their type, and a plan of their
  * own. */
 struct typed parameter_as_string(struct emit *m, struct typed t);
+/* The same for a large number in a binary column, and for such bytes in a numeric one. */
+struct typed parameter_stored(struct emit *m, struct typed t, struct my_type column);
 /* What is calculated from a bound double is a double, and is rounded like one. */
 struct typed parameter_as_double(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */

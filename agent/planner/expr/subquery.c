@@ -25,8 +25,10 @@ static bool has_one_row(const struct emit *m, const struct ast *query)
 
 struct typed subquery_column(const struct plan_column *c)
 {
-	return (struct typed){
-		.type = c->type, .declared = !c->sent, .coercion = c->coercible ? 4 : 2};
+	return (struct typed){.type = c->type,
+			      .has_hex = c->has_hex,
+			      .declared = !c->sent,
+			      .coercion = c->coercible ? 4 : 2};
 }
 
 /* A query's one column, by the name that WITH gives it. */

@@ -19,6 +19,7 @@ struct typed {
 	bool quotient; /* with more digits than it shows */
 	bool settled;  /* the other operand is also rounded to its displayed digits */
 	bool hex;      /* 0x41: a string, or a number where one belongs */
+	bool has_hex;  /* it may be such a literal, also one that IF, CASE or a query passes on */
 	bool loose;    /* a user variable's decimal, which calculates with all digits it may have */
 	bool dated;    /* a string from date arithmetic: converts to a number like a date */
 	bool of_json;  /* a string from IF or CASE of JSON and numbers: converts to a number like

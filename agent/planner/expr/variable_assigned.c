@@ -316,7 +316,7 @@ struct typed assigned_resolve(struct emit *m, const struct ast *x)
 	struct typed t = is_id(x) ? resolve_value(m, x->first)
 				  : parameter_passed(m, resolve_value(m, x->first->next));
 	if (is_id(x) && !my_type_whole(t.type) && !typed_is_null(t))
-		t = VALUE(m, typed_whole(21, true), "my_unsigned(%)", t);
+		t = VALUE(m, typed_whole(21, true), "my_unsigned(%)", convert_from_bytes(m, t));
 	m->assigned[i].after = t;
 	return (struct typed){.term = TERM(m, "my_variable(%,%)", place_for_each_row(m, i), t),
 			      .type = t.type,

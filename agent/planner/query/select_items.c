@@ -323,6 +323,7 @@ static void add_item(struct select *s, const struct ast *x, struct slice name, s
 		describe_as_mysql(s, i, t);
 	s->columns[i].quotient = t.quotient;
 	s->columns[i].fraction = t.fraction;
+	s->columns[i].has_hex = t.has_hex;
 	s->columns[i].dumped = dump_rows_is_query(s->m, s->x);
 }
 

@@ -52,3 +52,32 @@ for expression, values, result in (("CONCAT(?, ?)", ("🐑", "\ta\0b"), TEXT),
                                    ("JSON_ARRAY(?)", (NUMBER,), f"[{NUMBER}]")):
     check(f"{expression} keeps the type",
           stored(f"INSERT INTO eight(note) VALUES ({expression})", *values), result)
+
+
+def outcome(sql, *parameters):
+    result = client.run(sql, list(parameters))
+    return result.error or result.rows[0][0]
+
+
+def written(column, value):
+    client.run("DELETE FROM sinks")
+    return (client.run(f"INSERT INTO sinks({column}) VALUES (?)", [value]).error
+            or outcome(f"SELECT {column} FROM sinks"))
+
+
+# The small number comes first, so that there is a cached plan.
+BYTES = TEXT.encode()
+assert not client.run("CREATE TABLE sinks(n BIGINT UNSIGNED, b VARBINARY(30))").error
+check("a numeric column takes a large number, but not its bytes",
+      [written("n", value) for value in (1, NUMBER, BYTES, TEXT, NUMBER)],
+      ["1", str(NUMBER), 1366, 1366, str(NUMBER)])
+check("a binary column gets the digits of a large number",
+      [written("b", value) for value in (1, BYTES, NUMBER, BYTES)], ["1", TEXT, str(NUMBER), TEXT])
+for condition, found in (("n = ?", "0100"), ("? = n", "0100"), ("n IN (?, 5)", "0100"), ("b = ?", "0011"),
+                         ("? = 0", "0011"), ("? + 0 = 0", "0011"), ("ABS(?) = 0", "0011"),
+                         ("? XOR 1", "0011"), ("CAST(? AS UNSIGNED) = n", "0100"),
+                         ("COALESCE(?, 0) = n", "0100"), ("LEAST(?, 5) = 0", "0011"),
+                         ("LEFT('a', ?) = ''", "0011"), ("MAKE_SET(?, 'a', 'b') = 'b'", "0100")):
+    check(f"{condition} tells a number from its bytes",
+          "".join(str(outcome(f"SELECT COUNT(*) FROM sources WHERE {condition}", value))
+                  for value in (1, NUMBER, BYTES, TEXT)), found)

@@ -84,6 +84,17 @@ is "$(m -e "SET NAMES utf8; SELECT 'a' = 'A '")" 1 'with mysql_compat, literals 
 like "$(m conversions -e "CREATE TABLE zeros (a DATE, b DATE); INSERT IGNORE INTO zeros VALUES (NULL, 0);
 	UPDATE zeros SET a = b")" 'ERROR 1292' 'and NO_ZERO_DATE applies to a copied date'
 PYTHONPATH=$ROOT/tests/e2e/sqlfuzz python_checks eight_bytes.py
-expect_failure 'arithmetic reads these eight bytes as a large number' \
-	is "$(m main -e 'SELECT b + 0 FROM sources')" 0 'a binary string that begins with no digit is 0'
+is "$(m main -e 'SELECT b + 0 FROM sources')" 0 'a binary string that begins with no digit is 0'
+expect_failure 'the other result is a number, and all results of IF have one type' \
+	is "$(m main -e 'SELECT IF(n, b, 0x01) + 0 FROM sources')" 0 'so is one that IF chooses over a hexadecimal literal'
+expect_failure "in a trigger, a user variable's type is unknown" \
+	is "$(m main -e "CREATE TRIGGER sums BEFORE INSERT ON sinks FOR EACH ROW SET @zero = @b + 0 = 0;
+		SET sql_mode = ''; SELECT b INTO @b FROM sources; INSERT INTO sinks () VALUES (); SELECT @zero")" 1 \
+	'so is a binary user variable in a trigger'
+expect_failure 'FIELD takes the eight bytes of the number for a string' \
+	is "$(m main -e 'SELECT FIELD(CONCAT(n), n) FROM sources')" 1 'FIELD finds a large number by its digits'
+expect_failure 'its eight bytes are converted to latin1' \
+	is "$(m conversions -e 'CREATE TABLE eight_latin (s VARCHAR(30) CHARSET latin1);
+		INSERT INTO eight_latin SELECT bits FROM eight; SELECT s FROM eight_latin')" 17293822569102704705 \
+	'a large BIT value is stored as its digits in a latin1 column'
 finish

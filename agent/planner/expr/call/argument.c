@@ -31,15 +31,28 @@ struct typed argument_require_date(struct emit *m, struct typed t)
 	return typed_is_number(t) ? checked(m, t, "date") : argument_require(m, t, "date");
 }
 
-struct typed argument_amount(struct emit *m, const struct ast *x)
+struct typed argument_number(struct emit *m, struct typed t)
 {
-	struct typed t = resolve_argument(m, x);
-
 	/* Their numbers are not the ones that their strings begin with. */
 	if (t.hex || typed_is_choice(t) || my_type_moment(t.type))
 		return convert_to_number(m, t);
+	return convert_from_bytes(m, t);
+}
+
+struct typed argument_mask(struct emit *m, const struct ast *x)
+{
+	if (!emit_may_correct(m))
+		return argument_amount(m, x);
+	return argument_require(m, argument_number(m, resolve_argument(m, x)), "number");
+}
+
+struct typed argument_amount(struct emit *m, const struct ast *x)
+{
+	struct typed given = resolve_argument(m, x), t = argument_number(m, given);
+	bool large = typed_is_large(t) && (!given.hex || emit_may_correct(m));
+
 	/* From 2^63 on, it would pass for a negative number. */
-	return typed_is_large(t) || (t.type.base == MY_DECIMAL && x->kind == AST_INTEGER)
+	return large || (t.type.base == MY_DECIMAL && x->kind == AST_INTEGER)
 		       ? VALUE(m, typed_of(MY_BIGINT), "my_least(%,9223372036854775807)", t)
 		       : argument_require(m, t, "number");
 }
@@ -86,7 +99,7 @@ bool argument_counts(const struct ast *call, unsigned place)
 		const char *names;
 		unsigned places; /* a bit for each */
 	} counts[] = {
-		{"ELT MAKE_SET EXPORT_SET SPACE FROM_DAYS INET_NTOA", 1},
+		{"ELT SPACE FROM_DAYS INET_NTOA", 1},
 		{"LEFT RIGHT REPEAT LPAD RPAD WEEK YEARWEEK", 2},
 		{"MAKEDATE PERIOD_ADD PERIOD_DIFF", 1 | 2},
 		{"LOCATE SUBSTRING_INDEX", 4},

@@ -13,6 +13,10 @@ struct typed argument_require(struct emit *m, struct typed t, const char *kind);
 /* The same for a date, which a number must be too. */
 struct typed argument_require_date(struct emit *m, struct typed t);
 
+/* For a function that reads a number from a value of any type. */
+struct typed argument_number(struct emit *m, struct typed t);
+/* An integer whose bits matter, also from 2^63 on. */
+struct typed argument_mask(struct emit *m, const struct ast *x);
 /* A count, a position in a string, or a number of time units. */
 struct typed argument_amount(struct emit *m, const struct ast *x);
 /* The value of a count that is known before the statement runs: a literal, a parameter or a user's

@@ -359,8 +359,7 @@ static void unite_numbers(struct emit *m, struct operands all)
 	for (uint32_t i = 0; i < all.n; i++)
 		any |= my_type_number(all.of[i].type);
 	for (struct typed *t = all.of; any && t < all.of + all.n; t++)
-		if (t->hex || typed_is_choice(*t) || my_type_moment(t->type))
-			*t = convert_to_number(m, *t);
+		*t = argument_number(m, *t);
 }
 
 static struct typed argument(struct emit *m, const struct ast *x, const struct call *c,
@@ -376,8 +375,11 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 			return VALUE(m, t, "nullif(%||'','')", t);
 		if (t.hex || t.type.base == MY_BIT)
 			t = typed_with(typed_whole(21, true), convert_to_number(m, t).term);
-		return call_is(x, "CONV") ? convert_to_text(m, t) : convert_to_argument(m, t);
+		return call_is(x, "CONV") ? convert_to_text(m, t)
+					  : convert_to_argument(m, convert_from_bytes(m, t));
 	}
+	if (place == 0 && call_is(x, "MAKE_SET EXPORT_SET"))
+		return argument_mask(m, a);
 	if (place == 1 && call_is(x, "DATE_FORMAT TIME_FORMAT"))
 		return resolve_shown(m, a);
 

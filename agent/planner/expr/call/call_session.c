@@ -65,7 +65,7 @@ static struct typed given_id(struct emit *m, const struct ast *x)
 		return typed_with(t, assigned.term);
 	}
 	m->d->ids = IDS_TOLD;
-	return VALUE(m, t, "my_last_id(%)", resolve_value(m, x->first));
+	return VALUE(m, t, "my_last_id(%)", convert_from_bytes(m, resolve_value(m, x->first)));
 }
 
 static struct typed account_of(struct emit *m, const char *account)

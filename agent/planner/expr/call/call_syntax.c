@@ -107,7 +107,7 @@ static struct typed substring(struct emit *m, const struct ast *x)
 static struct typed chars(struct emit *m, const struct ast *x)
 {
 	const struct ast *using = ast_find(x, AST_USING);
-	struct operands codes = resolve_each(m, x->first, using, argument_amount);
+	struct operands codes = resolve_each(m, x->first, using, argument_mask);
 	struct typed t = VALUE(m, typed_of(MY_VARBINARY), "my_char(%)", operands_list(m, codes));
 
 	if (!using && !call_is(x, "CHR"))
@@ -209,9 +209,7 @@ static struct typed whole_number(struct emit *m, const struct ast *x)
 
 static struct typed seed(struct emit *m, const struct ast *x)
 {
-	struct typed t = resolve_argument(m, x);
-
-	return t.hex || typed_is_choice(t) || my_type_moment(t.type) ? convert_to_number(m, t) : t;
+	return argument_number(m, resolve_argument(m, x));
 }
 
 static struct typed random_number(struct emit *m, const struct ast *x)
