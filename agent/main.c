@@ -2,6 +2,7 @@
 #include "agent/alerts/alerts.h"
 #include "agent/backup/backup.h"
 #include "agent/base/crash.h"
+#include "agent/base/event_log.h"
 #include "agent/base/pauses.h"
 #include "agent/base/problems.h"
 #include "agent/chunks/chunks.h"
@@ -28,7 +29,6 @@
 #include "common/durable.h"
 #include "common/file.h"
 #include "common/log.h"
-#include "common/proto/event_line.h"
 #include "common/systemd.h"
 #include "common/version.h"
 
@@ -92,13 +92,13 @@ static const char help[] =
 static void tell_start(const struct agent_conf *conf, const char *pid_path)
 {
 	if (access(pid_path, F_OK) == 0 && !data_repair_is_pending(conf))
-		log_warn("event",
-			 EVENT_LINE_START
-			 "; its last run did not end in order: it was killed or crashed, "
-			 "or the host went down",
-			 conf->name);
+		event_log(LOG_WARN, EVENT_OF(START),
+			  EVENT_LINE_START
+			  "; its last run did not end in order: it was killed or crashed, "
+			  "or the host went down",
+			  conf->name);
 	else
-		log_info("event", EVENT_LINE_START, conf->name);
+		event_log(LOG_INFO, EVENT_OF(START), EVENT_LINE_START, conf->name);
 }
 
 static int write_pid(const struct agent_conf *conf, char *ret_path, size_t size, struct err *e)
@@ -308,7 +308,7 @@ static int serve(struct agent_conf *conf, char **argv)
 		 conf->name, conf->cluster_id, (int)getpid());
 	if (!systemd_await_addresses(conf))
 		return 0;
-	if (prepare(conf, &settings, &e) < 0) {
+	if (prepare(conf, &settings, &e) < 0 || event_log_start(conf->dir, &e) < 0) {
 		log_error("main", "%s", e.text);
 		return 1;
 	}
@@ -335,7 +335,7 @@ static int serve(struct agent_conf *conf, char **argv)
 	sigdelset(&set, SIGPIPE);
 	while (sigwait(&set, &got) == 0 && got == SIGHUP)
 		reload(node, conf->path);
-	log_info("event", EVENT_LINE_STOP, got == SIGTERM ? "SIGTERM" : "SIGINT");
+	event_log(LOG_INFO, EVENT_OF(STOP), EVENT_LINE_STOP, got == SIGTERM ? "SIGTERM" : "SIGINT");
 	alerts_stop(&node->service);
 	scheduler_stop(scheduler);
 	http_server_stop(http);

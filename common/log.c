@@ -14,7 +14,7 @@
 
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
 
-static atomic_int log_fd = STDERR_FILENO, log_copy_fd = -1;
+static atomic_int log_fd = STDERR_FILENO, log_copy_fd = -1, log_records_fd = -1;
 static atomic_bool log_priorities;
 static atomic_int log_least = LOG_INFO;
 static atomic_int log_lowest = LOG_INFO; /* of all parts: usually no other check is needed */
@@ -29,7 +29,7 @@ static atomic_int part_least[LOG_PARTS_N] = {
 	LOG_PARTS(X)
 #undef X
 };
-static void (*_Atomic log_tap)(void *ctx, enum log_level level, const char *line);
+static void (*_Atomic log_tap)(void *ctx, const char *line, const char *record_line);
 static void *_Atomic log_tap_ctx;
 static bool (*_Atomic log_queue)(enum log_level level, const char *line);
 
@@ -85,7 +85,7 @@ bool log_level_parse(const char *text, enum log_level *ret_level)
 	return false;
 }
 
-void log_set_tap(void (*tap)(void *ctx, enum log_level level, const char *line), void *ctx)
+void log_set_tap(void (*tap)(void *ctx, const char *line, const char *record_line), void *ctx)
 {
 	atomic_store(&log_tap_ctx, ctx);
 	atomic_store(&log_tap, tap);
@@ -126,18 +126,25 @@ void log_write(enum log_level level, const char *line)
 	(void)done;
 }
 
-static void write_line(enum log_level level, const char *part, const char *text)
+void log_with_record(enum log_level level, const char *part, const char *text, const char *record)
 {
-	char line[LINE_MAX_BYTES], when[25];
+	char line[LINE_MAX_BYTES], both[LINE_MAX_BYTES], when[25];
 
 	clock_format(clock_wall_us(), when);
 	size_t n = (size_t)snprintf(line, sizeof line, "%s %-5s %-5s ", when, level_names[level],
 				    part);
 	n += put_visible(line + n, sizeof line - n - 1, text);
 
-	void (*tap)(void *, enum log_level, const char *) = atomic_load(&log_tap);
+	int size = record ? snprintf(both, sizeof both, "%s\t%s\n", line, record) : 0;
+	bool has_record = size > 0 && size < LINE_MAX_BYTES;
+	if (has_record) {
+		ssize_t done = write(atomic_load(&log_records_fd), both, (size_t)size);
+		(void)done;
+		both[size - 1] = 0;
+	}
+	void (*tap)(void *, const char *, const char *) = atomic_load(&log_tap);
 	if (tap)
-		tap(atomic_load(&log_tap_ctx), level, line);
+		tap(atomic_load(&log_tap_ctx), line, has_record ? both : NULL);
 	line[n++] = '\n';
 	line[n] = 0;
 	bool (*take)(enum log_level, const char *) = atomic_load(&log_queue);
@@ -147,7 +154,7 @@ static void write_line(enum log_level level, const char *part, const char *text)
 
 void log_line(enum log_level level, const char *part, const char *fmt, ...)
 {
-	char text[LINE_MAX_BYTES / 2];
+	char text[LOG_TEXT_BYTES];
 	va_list ap;
 
 	if (!log_enabled(level, part))
@@ -155,12 +162,12 @@ void log_line(enum log_level level, const char *part, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
-	write_line(level, part, text);
+	log_with_record(level, part, text, NULL);
 }
 
-void log_action(const char *text)
+void log_records_to(int fd)
 {
-	write_line(LOG_INFO, "event", text);
+	atomic_store(&log_records_fd, fd);
 }
 
 void log_set_priorities(bool on)

@@ -19,6 +19,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define LOG_TEXT_BYTES 1024 /* longer texts are truncated */
+/* In the node's directory. Each line is a record line: a copy of a log line, a tab and JSON. */
+#define LOG_RECORDS_FILE "droverd.events"
+
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
 
 /* Name as in a line and as a key of agent.ini's [log], and what its lines report. */
@@ -45,6 +49,8 @@ enum log_part {
 void log_init(int fd, enum log_level least);
 /* Also writes each line to this descriptor, which the caller keeps; -1: to none. */
 void log_copy_to(int fd);
+/* Writes record lines to this descriptor, which the caller keeps and which must not block. */
+void log_records_to(int fd);
 /* Prefixes each line with its syslog priority, "<4>", for the journal; the copy gets none. */
 void log_set_priorities(bool on);
 /* Sets the level of all parts. */
@@ -57,9 +63,9 @@ const char *log_level_name(enum log_level level);
 /* false: the text is not the name of a level */
 bool log_level_parse(const char *text, enum log_level *ret_level);
 
-/* Also passes each line (without newline) to `tap`, e.g. for the log feed. It is called on the
- * logging thread, and must neither block nor log. */
-void log_set_tap(void (*tap)(void *ctx, enum log_level level, const char *line), void *ctx);
+/* Also passes each line and its record line or NULL (without newlines) to `tap`, e.g. for the log
+ * feed. It is called on the logging thread, and must neither block nor log. */
+void log_set_tap(void (*tap)(void *ctx, const char *line, const char *record_line), void *ctx);
 
 /* Offers each line (with newline) to `take`. If that returns true, it calls log_write later. */
 void log_set_queue(bool (*take)(enum log_level level, const char *line));
@@ -68,8 +74,8 @@ void log_write(enum log_level level, const char *line);
 void log_line(enum log_level level, const char *part, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* An administrative event, at level info. It is written whatever the log level is. */
-void log_action(const char *text);
+/* Writes the line whatever the log level is. `record` is JSON on one line, or NULL. */
+void log_with_record(enum log_level level, const char *part, const char *text, const char *record);
 
 #define log_debug(part, ...)                                    \
 	do {                                                    \

@@ -260,3 +260,28 @@ json_t *log_search_text(const json_t *query, struct slice text)
 		search_text(&s, (const char *)text.p, text.n, true);
 	return result(&s);
 }
+
+void log_search_add_record(json_t *records, struct slice record_line)
+{
+	const uint8_t *tab = memchr(record_line.p, '\t', record_line.n);
+	size_t n = tab ? (size_t)(tab - record_line.p) : 0;
+	json_t *line = json_text(slice_of(record_line.p, n));
+
+	json_object_set_new(records, json_string_value(line),
+			    json_loadb((const char *)tab, record_line.n - n, 0, NULL));
+	json_decref(line);
+}
+
+json_t *log_search_records(const json_t *query, const char *dir)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof path, "%s/" LOG_RECORDS_FILE, dir);
+	json_t *found = log_search_files(query, path), *records = json_object();
+	const json_t *lines = json_object_get(found, "lines");
+	for (size_t i = 0; i < json_array_size(lines); i++)
+		log_search_add_record(records,
+				      slice_str(json_string_value(json_array_get(lines, i))));
+	json_decref(found);
+	return records;
+}

@@ -2,6 +2,7 @@
 
 #include "agent/backup/repository/parallel.h"
 #include "agent/backup/repository/stored_chunks.h"
+#include "agent/base/event_log.h"
 #include "common/clock.h"
 #include "common/log.h"
 
@@ -94,7 +95,8 @@ static int upload(struct batch *b, const struct chunk_ref *c, const char *name, 
 	}
 	b->missing++;
 	if (log_allowed_every(&limit, 60000, &left_out))
-		log_warn("event", "the backup lacks %s: no reachable node has a good copy", name);
+		event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "chunk_not_backed_up"),
+			  "the backup lacks %s: no reachable node has a good copy", name);
 	return 0;
 }
 

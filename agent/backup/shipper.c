@@ -1,6 +1,7 @@
 #include "agent/backup/shipper_state.h"
 
 #include "agent/backup/repository/stored_base.h"
+#include "agent/base/event_log.h"
 #include "agent/members/identity.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -174,7 +175,8 @@ static void probe_base(struct shipper *s)
 	int rc = stored_base_probe(s->repository, &s->inventory, base, &e);
 	if (!repository_is_damage(rc))
 		return;
-	log_warn("event", "the backup needs a new base copy: %s", e.text);
+	event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "base_copy_needed"),
+		  "the backup needs a new base copy: %s", e.text);
 	s->lost_epoch = base->epoch;
 }
 
@@ -227,7 +229,7 @@ static void review_bucket(struct shipper *s, json_t *report)
 	if (s->stop)
 		return;
 	if (warning[0] && strcmp(warning, s->bucket_warning) != 0)
-		log_warn("event", "backup: %s", warning);
+		event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "backup_warning"), "backup: %s", warning);
 	strcpy(s->bucket_warning, warning);
 	json_object_set_new(report, "bucket_warning", json_string(warning));
 }

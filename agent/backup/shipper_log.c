@@ -2,8 +2,8 @@
 #include "agent/backup/shipper_state.h"
 
 #include "agent/backup/log_upload.h"
+#include "agent/base/event_log.h"
 #include "common/clock.h"
-#include "common/log.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -183,7 +183,8 @@ static void end_range(struct shipper *s, uint32_t group)
 
 	snprintf(why, sizeof why, "the log of group %u was compacted before it could be shipped",
 		 group);
-	log_warn("event", "the backup has a gap: %s; a new base copy follows", why);
+	event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "backup_log_compacted"),
+		  "the backup has a gap: %s; a new base copy follows", why);
 	shipper_task_abandon(s);
 	inventory_end_range(&s->inventory, why);
 }

@@ -1,9 +1,9 @@
 /* Decides when to take a base copy and when to prune, and runs them on a thread of their own. */
 #include "agent/backup/shipper_state.h"
 
+#include "agent/base/event_log.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/proto/event_line.h"
 #include "common/thread.h"
 
 #include <errno.h>
@@ -120,10 +120,10 @@ static void add_base(struct shipper *s, struct inventory_base *b)
 	b->missing += s->task.missing;
 	inventory_add_base(&s->inventory, b);
 	s->copy_due_ms = 0;
-	log_info("event",
-		 EVENT_LINE_BASE_COPY " to the backup: %" PRIu64 " bytes of databases and %" PRIu64
-				      " file chunks",
-		 b->bytes, b->chunks - s->task.copy->contents.missing);
+	event_log(LOG_INFO, EVENT_OF(BASE_COPY),
+		  EVENT_LINE_BASE_COPY " to the backup: %" PRIu64 " bytes of databases and %" PRIu64
+				       " file chunks",
+		  b->bytes, b->chunks - s->task.copy->contents.missing);
 }
 
 void shipper_task_collect(struct shipper *s)

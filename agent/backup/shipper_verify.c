@@ -2,8 +2,8 @@
  * schedule survives restarts and leader changes, and a manual verification counts too. */
 #include "agent/backup/shipper_state.h"
 
+#include "agent/base/event_log.h"
 #include "common/clock.h"
-#include "common/log.h"
 #include "common/thread.h"
 
 #define DIGESTS_WAIT_US 600000000
@@ -86,10 +86,11 @@ void shipper_verify_collect(struct shipper *s)
 	shipper_verify_cancel(s);
 	/* Damage that was recorded is reported from the repository. */
 	if (repository_is_damage(v->error.code) && v->failed && v->time_us != v->previous_us) {
-		log_warn("event", "the backup failed its verification: %s", v->error.text);
+		event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "verification_failed"),
+			  "the backup failed its verification: %s", v->error.text);
 		v->error.code = 0;
 	} else if (!v->error.code) {
-		log_info("event", "verified the backup");
+		event_log(LOG_INFO, EVENT_ABOUT(NOTICE, "backup_verified"), "verified the backup");
 	}
 	shipper_note_outcome(&v->failure, &v->error, "run the scheduled verification");
 	if (v->error.code) {

@@ -1,7 +1,7 @@
 #include "agent/base/pauses.h"
 
+#include "agent/base/event_log.h"
 #include "common/log.h"
-#include "common/proto/event_line.h"
 
 #include <signal.h>
 #include <stdatomic.h>
@@ -56,17 +56,18 @@ static void tell(uint64_t gap_ms, bool waited, bool stopped)
 	if (!log_allowed(&limit, &left_out))
 		return;
 	if (stopped)
-		log_warn("event", EVENT_LINE_PAUSE " for %.1f s (SIGSTOP, or a debugger)", gap_s);
+		event_log(LOG_WARN, EVENT_OF(PAUSE),
+			  EVENT_LINE_PAUSE " for %.1f s (SIGSTOP, or a debugger)", gap_s);
 	else if (waited)
-		log_warn(
-			"event",
+		event_log(
+			LOG_WARN, EVENT_ABOUT(NOTICE, "not_running"),
 			"this process did not run for %.1f s: the host was overloaded or suspended",
 			gap_s);
 	else
-		log_warn("event",
-			 "this process was held up for %.1f s in its work: the host or disk was "
-			 "overloaded",
-			 gap_s);
+		event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "held_up"),
+			  "this process was held up for %.1f s in its work: the host or disk was "
+			  "overloaded",
+			  gap_s);
 }
 
 void pause_look(uint32_t bear_ms, bool waited)

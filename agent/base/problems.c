@@ -1,10 +1,9 @@
 #include "agent/base/problems.h"
 
 #include "agent/base/conditions.h"
+#include "agent/base/event_log.h"
 #include "common/clock.h"
 #include "common/json.h"
-#include "common/log.h"
-#include "common/proto/event_line.h"
 
 #include <pthread.h>
 #include <stdarg.h>
@@ -63,14 +62,16 @@ static void tell(const struct problem *problem, bool over)
 {
 	static const enum log_level levels[] = {
 		[PROBLEM_NOTE] = LOG_INFO, [PROBLEM_WARNS] = LOG_WARN, [PROBLEM_STOPS] = LOG_ERROR};
+	struct node_event e = {.kind = over ? LOGGED_RESOLVED : LOGGED_NOTICE};
 
 	if (problem->kind == PROBLEM_DISK_FULL)
 		return;
+	snprintf(e.topic, sizeof e.topic, "%s", problem_kind_name(problem->kind));
 	if (over)
-		log_info("event", EVENT_LINE_RESOLVED "%s", problem->detail);
+		event_log(LOG_INFO, &e, EVENT_LINE_RESOLVED "%s", problem->detail);
 	else
-		log_line(levels[condition_rows[problem->kind].grade], "event", "%s; %s",
-			 problem->detail, problem->remedy);
+		event_log(levels[problem_grade(problem->kind)], &e, "%s; %s", problem->detail,
+			  problem->remedy);
 }
 
 static void forget(struct problems *p, size_t at)

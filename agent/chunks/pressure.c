@@ -1,10 +1,9 @@
 #include "agent/chunks/pressure.h"
 
+#include "agent/base/event_log.h"
 #include "agent/chunks/nodes.h"
 #include "agent/request/base/service.h"
 #include "agent/request/file_limits.h"
-#include "common/log.h"
-#include "common/proto/event_line.h"
 #include "common/thread.h"
 
 #include <pthread.h>
@@ -59,11 +58,13 @@ static void *run(void *arg)
 		full = !full;
 		file_limits_set_disks_full(full);
 		if (full)
-			log_warn("event", "the nodes' disks are nearly full: file systems accept "
-					  "only operations that need no space; remove files, or "
-					  "run 'drover fs purge'");
+			event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "chunk_disks_full"),
+				  "the nodes' disks are nearly full: file systems accept "
+				  "only operations that need no space; remove files, or "
+				  "run 'drover fs purge'");
 		else
-			log_info("event", EVENT_LINE_DISKS_FREE);
+			event_log(LOG_INFO, EVENT_ABOUT(RESOLVED, "chunk_disks_full"),
+				  EVENT_LINE_DISKS_FREE);
 	}
 	return NULL;
 }

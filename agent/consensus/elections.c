@@ -1,9 +1,8 @@
 #include "agent/consensus/elections.h"
 
+#include "agent/base/event_log.h"
 #include "agent/base/pauses.h"
 #include "common/clock.h"
-#include "common/log.h"
-#include "common/proto/event_line.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -71,8 +70,8 @@ void election_handing(const struct loop_options *o, uint32_t group, struct elect
 	e->handing_to = m->to;
 	e->handing_term = m->term;
 	put_handing_why(o, e, why, sizeof why);
-	log_info("event", EVENT_LINE_HANDOVER "%s: %s", o->conf->name,
-		 core_group_name(group, name, sizeof name), name_of(o, m->to).text, why);
+	event_log(LOG_INFO, EVENT_OF(LEAD_ENDED), EVENT_LINE_HANDOVER "%s: %s", o->conf->name,
+		  core_group_name(group, name, sizeof name), name_of(o, m->to).text, why);
 }
 
 /* "n2, n3" */
@@ -106,7 +105,8 @@ static void tell_end_of_lead(const struct loop_options *o, const char *group,
 	else
 		snprintf(why, sizeof why, "it heard no majority of the voters%s%s",
 			 silent[0] ? "; unreachable: " : "", silent);
-	log_warn("event", EVENT_LINE_LEAD_LOST "%s", o->conf->name, group, why);
+	event_log(LOG_WARN, EVENT_OF(LEAD_ENDED), EVENT_LINE_LEAD_LOST "%s", o->conf->name, group,
+		  why);
 }
 
 /* --- the new leader --- */
@@ -146,31 +146,32 @@ static enum election_cause cause_of(const struct loop_options *o, const struct e
 }
 
 static void log_election(const struct loop_options *o, const struct election *e,
-			 struct election_line l)
+			 struct node_event l)
 {
 	bool handed = l.cause == ELECTION_HANDED_OVER;
 	bool usual = handed || l.cause == ELECTION_UNKNOWN || l.cause == ELECTION_LONG_WAIT;
+	double silent_s = (double)(e->silent_ms + clock_mono_ms() - e->since_ms) / 1e3;
 	struct buf text;
 
-	snprintf(l.from, sizeof l.from, "%s", name_of(o, handed ? e->handed_by : e->led_by).text);
+	l.kind = LOGGED_ELECTION;
+	if (l.cause != ELECTION_UNKNOWN)
+		snprintf(l.member, sizeof l.member, "%s",
+			 name_of(o, handed ? e->handed_by : e->led_by).text);
 	buf_init(&text, 2 * WHY_BYTES);
-	event_line_print_election(&l, o->conf->name, &text);
-	log_line(usual ? LOG_INFO : LOG_WARN, "event", "%s", buf_str(&text));
+	event_line_print_election(&l, o->conf->name, silent_s, e->led_by, &text);
+	event_log(usual ? LOG_INFO : LOG_WARN, &l, "%s", buf_str(&text));
 	buf_done(&text);
 }
 
 static void tell_lead(const struct loop_options *o, uint32_t group, const struct election *e,
 		      uint64_t term)
 {
-	struct election_line l = {.group = group,
-				  .term = term,
-				  .cause = cause_of(o, e, term),
-				  .has_outage = e->led_by};
+	struct node_event l = {.group = group, .term = term, .cause = cause_of(o, e, term)};
 
 	/* A leader steps down one election timeout after it last heard a majority. */
-	l.outage_ms = pace_silent_ms(o->pace, group) +
-		      (e->led_by == o->conf->id ? o->conf->election_ms : 0);
-	l.silent_s = (double)(e->silent_ms + clock_mono_ms() - e->since_ms) / 1e3;
+	if (e->led_by)
+		l.lasted_ms = pace_silent_ms(o->pace, group) +
+			      (e->led_by == o->conf->id ? o->conf->election_ms : 0);
 	log_election(o, e, l);
 }
 
@@ -178,10 +179,10 @@ static void tell_lead(const struct loop_options *o, uint32_t group, const struct
 static void tell_long_wait(const struct loop_options *o, uint32_t group, const struct election *e,
 			   uint64_t term)
 {
-	struct election_line l = {.group = group, .term = term, .cause = ELECTION_LONG_WAIT};
+	struct node_event l = {.group = group, .term = term, .cause = ELECTION_LONG_WAIT};
 
-	l.outage_ms = clock_mono_ms() - e->leaderless_ms;
-	if (e->leaderless_ms && l.outage_ms > 4ull * o->conf->election_ms)
+	l.lasted_ms = clock_mono_ms() - e->leaderless_ms;
+	if (e->leaderless_ms && l.lasted_ms > 4ull * o->conf->election_ms)
 		log_election(o, e, l);
 }
 

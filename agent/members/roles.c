@@ -88,5 +88,7 @@ bool roles_may_call(enum link_role role, unsigned method)
 /* The log shows what everybody does, with names and addresses. */
 bool roles_may_watch(enum link_role role, const char *topic)
 {
-	return (strcmp(topic, "log") == 0 ? ADMIN : READER | NODE) & BIT(role);
+	bool is_log = strcmp(topic, "log") == 0 || strcmp(topic, "log_records") == 0;
+
+	return (is_log ? ADMIN : READER | NODE) & BIT(role);
 }

@@ -1,6 +1,6 @@
 #include "agent/net/fault_damage.h"
 
-#include "common/log.h"
+#include "agent/base/event_log.h"
 #include "common/prng.h"
 
 #include <errno.h>
@@ -231,9 +231,9 @@ int fault_damage(const struct agent_conf *conf, const struct fault *f, const cha
 	}
 	int rc = run_child(w, &paths, &own, e);
 	for (uint32_t i = 0; i < w->hits_n; i++)
-		log_warn("fault", "'%s' injected %s into %s at offset %llu", by,
-			 fault_forms[f->kind].name, paths.gl_pathv[w->hits[i].file],
-			 (unsigned long long)w->hits[i].offset);
+		event_log(LOG_WARN, EVENT_OF(FAULT), "'%s' injected %s into %s at offset %llu", by,
+			  fault_forms[f->kind].name, paths.gl_pathv[w->hits[i].file],
+			  (unsigned long long)w->hits[i].offset);
 	munmap(w, bytes);
 	globfree(&paths);
 	return rc;

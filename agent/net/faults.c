@@ -1,9 +1,8 @@
 #include "agent/net/faults.h"
 
+#include "agent/base/event_log.h"
 #include "common/clock.h"
 #include "common/link.h"
-#include "common/log.h"
-#include "common/proto/event_line.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -152,13 +151,13 @@ static void say_set(struct faults *f, const struct fault *fault, const char *by)
 	char text[200];
 
 	if (fault->kind == FAULT_CUT) {
-		log_warn("fault", "'%s' cut the network %s %s for %.1f s", by, arrow(fault->ways),
-			 peer->name, for_s);
+		event_log(LOG_WARN, EVENT_OF(FAULT), "'%s' cut the network %s %s for %.1f s", by,
+			  arrow(fault->ways), peer->name, for_s);
 		return;
 	}
 	fault_describe(fault, text, sizeof text);
-	log_warn("fault", "'%s' injected %s%s%s for %.1f s", by, text, peer ? ", to " : "",
-		 peer ? peer->name : "", for_s);
+	event_log(LOG_WARN, EVENT_OF(FAULT), "'%s' injected %s%s%s for %.1f s", by, text,
+		  peer ? ", to " : "", peer ? peer->name : "", for_s);
 }
 
 /* `by` removed it; NULL: its lease has expired. */
@@ -169,18 +168,20 @@ static void say_gone(const struct rule *r, const char *by)
 
 	if (r->r.fault.kind != FAULT_CUT) {
 		fault_describe(&r->r.fault, text, sizeof text);
-		log_warn("fault", "%s%s%s" EVENT_LINE_FAULT_ENDED "%s%s; triggered %llu times",
-			 text, r->peer.id ? ", to " : "", r->peer.name,
-			 by ? "cleared by " : "expired", by ? by : "", count);
+		event_log(LOG_WARN, EVENT_OF(FAULT_ENDED),
+			  "%s%s%s" EVENT_LINE_FAULT_ENDED "%s%s; triggered %llu times", text,
+			  r->peer.id ? ", to " : "", r->peer.name, by ? "cleared by " : "expired",
+			  by ? by : "", count);
 		return;
 	}
 	if (by)
-		log_warn("fault", EVENT_LINE_HEALED "the network %s %s; %llu messages were lost",
-			 by, arrow(r->r.way), r->peer.name, lost);
+		event_log(LOG_WARN, EVENT_OF(FAULT_ENDED),
+			  EVENT_LINE_HEALED "the network %s %s; %llu messages were lost", by,
+			  arrow(r->r.way), r->peer.name, lost);
 	else
-		log_warn("fault",
-			 EVENT_LINE_CUT_EXPIRED "'%s' %s %s has expired; %llu messages were lost",
-			 r->by, arrow(r->r.way), r->peer.name, lost);
+		event_log(LOG_WARN, EVENT_OF(FAULT_ENDED),
+			  EVENT_LINE_CUT_EXPIRED "'%s' %s %s has expired; %llu messages were lost",
+			  r->by, arrow(r->r.way), r->peer.name, lost);
 }
 
 static int check_fault(const struct faults *f, const struct fault *fault, struct err *e)
@@ -272,7 +273,8 @@ int faults_set(struct faults *f, const struct fault_request *r, const char *by, 
 		uint32_t before = f->n;
 		remove_cuts(f);
 		if (f->n < before && r->faults_n == 0)
-			log_warn("fault", EVENT_LINE_HEALED "all network cuts on this node", by);
+			event_log(LOG_WARN, EVENT_OF(FAULT_ENDED),
+				  EVENT_LINE_HEALED "all network cuts on this node", by);
 	}
 	for (uint32_t i = 0; rc == 0 && i < r->faults_n; i++) {
 		const struct fault *fault = &r->faults[i];

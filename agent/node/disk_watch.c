@@ -1,12 +1,11 @@
 #include "agent/node/disk_watch.h"
 
+#include "agent/base/event_log.h"
 #include "agent/node/disk_faults.h"
 #include "agent/node/disk_reserve.h"
 #include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
 #include "common/clock.h"
-#include "common/log.h"
-#include "common/proto/event_line.h"
 #include "common/thread.h"
 
 #include <sys/statvfs.h>
@@ -67,11 +66,12 @@ void disk_watch_begin(const struct agent_conf *conf)
 	if (left >= DISK_LOW_BYTES)
 		return;
 	bool had = disk_reserve_release(conf->data, BALLAST);
-	log_warn("event",
-		 "the disk of %s is full (%llu KiB left): starting read-only%s; free some space to "
-		 "resume writes",
-		 conf->data, (unsigned long long)(left >> 10),
-		 had ? ", using the reserved space" : "");
+	event_log(
+		LOG_WARN, EVENT_ABOUT(NOTICE, "disk_full"),
+		"the disk of %s is full (%llu KiB left): starting read-only%s; free some space to "
+		"resume writes",
+		conf->data, (unsigned long long)(left >> 10),
+		had ? ", using the reserved space" : "");
 }
 
 static int64_t free_bytes(const struct service *svc)
@@ -109,7 +109,8 @@ static void keep_reserve(struct watch *w, const struct limits *l, int64_t usable
 	    (held < l->reserve_bytes && usable + held < l->reserve_bytes + l->scarce_bytes))
 		return;
 	if (disk_reserve_make(dir, RESERVE, (uint64_t)l->reserve_bytes, &e) < 0)
-		log_warn("event", "%s; the node runs without a reserve for a full disk", e.text);
+		event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "no_reserve"),
+			  "%s; the node runs without a reserve for a full disk", e.text);
 	/* Some file systems count the blocks late, or compress them. */
 	if ((int64_t)disk_reserve_held(dir, RESERVE) != l->reserve_bytes)
 		w->reserve_ms = clock_mono_ms() + RESERVE_AGAIN_MS;
@@ -142,12 +143,13 @@ static void follow_low(struct watch *w, int64_t left)
 
 	wal_disk_low(w->service->wal, low);
 	if (low && !w->low)
-		log_error("event",
+		event_log(LOG_ERROR, EVENT_ABOUT(NOTICE, "disk_full"),
 			  "the disk of %s is full (%llu KiB left): this node rejects writes and "
 			  "hands over leadership; it resumes when space is freed",
 			  dir, (unsigned long long)(left >> 10));
 	if (!low && w->low)
-		log_info("event", EVENT_LINE_DISK_FREE ": accepting writes", dir);
+		event_log(LOG_INFO, EVENT_ABOUT(RESOLVED, "disk_full"),
+			  EVENT_LINE_DISK_FREE ": accepting writes", dir);
 	w->low = low;
 }
 

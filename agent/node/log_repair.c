@@ -1,5 +1,6 @@
 #include "agent/node/log_repair.h"
 
+#include "agent/base/event_log.h"
 #include "agent/base/quarantine.h"
 #include "agent/base/unusable.h"
 #include "agent/node/node.h"
@@ -18,8 +19,8 @@ static void keep_segment(struct service *svc, const struct err *why)
 	const struct disk *d = svc->env->disk;
 	struct err e;
 
-	log_warn(
-		"event",
+	event_log(
+		LOG_WARN, EVENT_ABOUT(NOTICE, "log_repaired"),
 		"repaired the log by dropping a segment whose entries are all in the databases: %s",
 		why->text);
 	snprintf(from, sizeof from, "%s/log/" WAL_DAMAGED_NAME, svc->conf->data);

@@ -1,11 +1,10 @@
 #include "agent/node/member_watch.h"
 
+#include "agent/base/event_log.h"
 #include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
 #include "agent/stream/source.h"
 #include "common/clock.h"
-#include "common/log.h"
-#include "common/proto/event_line.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,10 +54,11 @@ static void record(const struct round *r, const struct member_row *row, struct w
 		   enum liveness liveness)
 {
 	bool absent = liveness_is_absent(liveness);
-	struct liveness_line l = {.liveness = liveness,
-				  .absent_ms = r->now_ms - m->heard_ms,
-				  .in_minority = absent && liveness != LIVENESS_PROCESS_ENDED &&
-						 r->in_minority};
+	struct node_event l = {.kind = LOGGED_LIVENESS,
+			       .liveness = liveness,
+			       .lasted_ms = r->now_ms - m->heard_ms,
+			       .in_minority = absent && liveness != LIVENESS_PROCESS_ENDED &&
+					      r->in_minority};
 	struct buf text;
 
 	if (m->reported == absent)
@@ -68,7 +68,7 @@ static void record(const struct round *r, const struct member_row *row, struct w
 	buf_init(&text, LINE_BYTES);
 	event_line_print_liveness(&l, &text);
 	/* Both ends of an absence have one level, so that no log has only the first. */
-	log_warn("event", "%s", buf_str(&text));
+	event_log(LOG_WARN, &l, "%s", buf_str(&text));
 	buf_done(&text);
 }
 

@@ -1,5 +1,5 @@
-/* Logs an event when another member goes down, and when it returns or is removed (liveness_line in
- * common/proto/event_line.h). Every node logs what it sees itself, so the record needs neither a
+/* Logs an event when another member goes down, and when it returns or is removed (LOGGED_LIVENESS
+ * in common/proto/node_event.h). Every node logs what it sees itself, so the record needs neither a
  * quorum nor the absent node's disk.
  *
  * Voters and learners ping each other every second. A replica is present while it follows this

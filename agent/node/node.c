@@ -61,12 +61,13 @@ static void on_log_failed(void *ctx, const struct err *e)
 	agent_fatal("log", e);
 }
 
-static void log_tap(void *ctx, enum log_level level, const char *line)
+static void log_tap(void *ctx, const char *line, const char *record_line)
 {
 	struct node *n = ctx;
 
-	(void)level;
 	log_tail_add(n->service.log_tail, line);
+	if (record_line)
+		rpc_publish(n->rpc, "log_records", slice_str(record_line));
 	if (rpc_has_subscribers(n->rpc, "log"))
 		rpc_publish(n->rpc, "log", slice_str(line));
 }

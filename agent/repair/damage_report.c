@@ -1,7 +1,7 @@
 #include "agent/repair/damage_report.h"
 
+#include "agent/base/event_log.h"
 #include "agent/consensus/fitness_watch.h"
-#include "common/log.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -49,7 +49,8 @@ bool damage_report_news(struct service *svc, uint32_t group)
 	for (struct finding f = {.group = group}; next_finding(svc, &f) && f.group == group;) {
 		if (!store_take_finding(store, f.copy.ns))
 			continue;
-		log_error("event", "found damage in namespace %s: %s", f.name, f.copy.damage.text);
+		event_log(LOG_ERROR, EVENT_ABOUT(NOTICE, "damage_found"),
+			  "found damage in namespace %s: %s", f.name, f.copy.damage.text);
 		any = true;
 	}
 	return any;

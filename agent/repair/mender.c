@@ -1,5 +1,6 @@
 #include "agent/repair/mender.h"
 
+#include "agent/base/event_log.h"
 #include "agent/members/sqlite_versions.h"
 #include "common/clock.h"
 #include "common/json.h"
@@ -90,12 +91,12 @@ static void succeeded(struct mender *m, const struct service *svc, struct crossc
 	struct member_row source = {0};
 
 	member_list_find(svc->members, t->source, &source);
-	log_warn("event",
-		 "repaired namespace %s with the copy of %s: %" PRIu64 " MiB in %.1f s%s%s",
-		 name_of(svc, &t->goal, name), source.name,
-		 ((uint64_t)t->pages * t->format.page_bytes + (1u << 20) - 1) >> 20,
-		 (double)(clock_mono_ms() - t->began_ms) / 1e3, t->keep_dir[0] ? "; see " : "",
-		 t->keep_dir);
+	event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "namespace_repaired"),
+		  "repaired namespace %s with the copy of %s: %" PRIu64 " MiB in %.1f s%s%s",
+		  name_of(svc, &t->goal, name), source.name,
+		  ((uint64_t)t->pages * t->format.page_bytes + (1u << 20) - 1) >> 20,
+		  (double)(clock_mono_ms() - t->began_ms) / 1e3, t->keep_dir[0] ? "; see " : "",
+		  t->keep_dir);
 	m->repairs++;
 	m->pause_ms = 0;
 	m->failure.code = 0;

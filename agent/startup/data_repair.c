@@ -1,5 +1,6 @@
 #include "agent/startup/data_repair.h"
 
+#include "agent/base/event_log.h"
 #include "agent/base/fatal.h"
 #include "agent/base/flag_file.h"
 #include "agent/base/quarantine.h"
@@ -221,8 +222,9 @@ static int move_data(const char *why, struct err *e)
 	if (rc < 0)
 		return err_wrap(e, "cannot move this node's damaged data aside");
 	self.has_moved = true;
-	log_warn("event", "moved this node's data to %s, and fetches it again from the others: %s",
-		 dir, why);
+	event_log(LOG_WARN, EVENT_ABOUT(NOTICE, "data_moved"),
+		  "moved this node's data to %s, and fetches it again from the others: %s", dir,
+		  why);
 	return quarantine_close(conf, d, dir, e);
 }
 

@@ -21,7 +21,8 @@ static bool begins_like(const char *text, const char *format, bool leading)
 	return true;
 }
 
-enum logged_kind event_line_kind(struct slice part, const char *text)
+/* LOGGED_KINDS: it is no event. */
+static enum logged_kind kind_of(struct slice part, const char *text)
 {
 	/* The first match applies. */
 	static const struct {
@@ -44,27 +45,26 @@ enum logged_kind event_line_kind(struct slice part, const char *text)
 		{"event", EVENT_LINE_STOP, LOGGED_STOP},
 		{"event", EVENT_LINE_PAUSE, LOGGED_PAUSE},
 		{"event", EVENT_LINE_BASE_COPY, LOGGED_BASE_COPY},
-		{"event", "", LOGGED_OTHER},
+		{"event", "", LOGGED_NOTICE},
 	};
 
 	for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
 		if (slice_eq(part, slice_str(lines[i].part)) &&
 		    begins_like(text, lines[i].format, true))
 			return lines[i].event;
-	return LOGGED_NONE;
+	return LOGGED_KINDS;
 }
 
-/* A hash of the first words without their numbers, which change while a problem lasts. */
-uint32_t event_line_topic(const char *text)
+/* The first words without their numbers, which change while a problem lasts. */
+static void read_topic(const char *text, struct node_event *e)
 {
-	uint32_t hash = 0;
+	size_t n = 0;
 
 	if (slice_begins(slice_str(text), EVENT_LINE_RESOLVED))
 		text += strlen(EVENT_LINE_RESOLVED);
 	for (int words = 0; *text && *text != ';' && words < 3; words += *text++ == ' ')
-		if (isalpha((unsigned char)*text))
-			hash = hash * 31 + (unsigned char)*text;
-	return hash ? hash : 1;
+		if (isalpha((unsigned char)*text) && n + 1 < sizeof e->topic)
+			e->topic[n++] = *text;
 }
 
 #define LEADS "%s leads %s from term %" PRIu64 " on: "
@@ -86,66 +86,64 @@ static const struct cause {
 	[ELECTION_STEPPED_DOWN] = {"", " stepped down", ""},
 };
 
-void event_line_print_election(const struct election_line *l, const char *leader, struct buf *text)
+void event_line_print_election(const struct node_event *e, const char *leader, double silent_s,
+			       bool has_outage, struct buf *text)
 {
 	char group[32] = "meta";
 
-	if (l->group)
-		snprintf(group, sizeof group, SHARD, l->group);
-	if (l->cause == ELECTION_LONG_WAIT) {
-		buf_printf(text, "%s" WAITED "%s", group, l->term, l->outage_ms, l->from);
+	if (e->group)
+		snprintf(group, sizeof group, SHARD, e->group);
+	if (e->cause == ELECTION_LONG_WAIT) {
+		buf_printf(text, "%s" WAITED "%s", group, e->term, e->lasted_ms, e->member);
 		return;
 	}
-	const struct cause *c = &causes[l->cause];
-	buf_printf(text, LEADS "%s%s%s", leader, group, l->term, c->before,
-		   l->cause > ELECTION_REELECTED ? l->from : "", c->after);
-	if (l->cause == ELECTION_SILENT)
-		buf_printf(text, " for %.1f s", l->silent_s);
+	const struct cause *c = &causes[e->cause];
+	buf_printf(text, LEADS "%s%s%s", leader, group, e->term, c->before,
+		   e->cause > ELECTION_REELECTED ? e->member : "", c->after);
+	if (e->cause == ELECTION_SILENT)
+		buf_printf(text, " for %.1f s", silent_s);
 	buf_put_text(text, c->rest);
-	if (l->has_outage)
-		buf_printf(text, OUTAGE "%" PRIu64 " ms", l->outage_ms);
+	if (has_outage)
+		buf_printf(text, OUTAGE "%" PRIu64 " ms", e->lasted_ms);
 }
 
-static void read_cause(const char *why, struct election_line *l)
+static void read_cause(const char *why, struct node_event *e)
 {
 	const char *outage = strstr(why, OUTAGE);
 
-	l->has_outage = outage;
-	l->outage_ms = outage ? strtoull(outage + strlen(OUTAGE), NULL, 10) : 0;
+	e->lasted_ms = outage ? strtoull(outage + strlen(OUTAGE), NULL, 10) : 0;
 	for (enum election_cause i = 0; i < ELECTION_LONG_WAIT; i++) {
 		if (!slice_begins(slice_str(why), causes[i].before))
 			continue;
 		const char *at = why + strlen(causes[i].before), *end = strstr(at, causes[i].after);
 		if (!end)
 			continue;
-		slice_copy(slice_of(at, (size_t)(end - at)), l->from, sizeof l->from);
-		l->cause = i;
+		slice_copy(slice_of(at, (size_t)(end - at)), e->member, sizeof e->member);
+		e->cause = i;
 		return;
 	}
 }
 
-bool event_line_read_election(const char *text, struct election_line *ret_election)
+static bool read_election(const char *text, struct node_event *ret_event)
 {
-	struct election_line l = {0};
+	struct node_event e = {.kind = LOGGED_ELECTION};
 	char group[32];
 	int n = 0;
 
-	if (sscanf(text, "%*s leads %31s from term %" SCNu64 " on: %n", group, &l.term, &n) == 2 &&
+	if (sscanf(text, "%*s leads %31s from term %" SCNu64 " on: %n", group, &e.term, &n) == 2 &&
 	    n) {
-		read_cause(text + n, &l);
-	} else if (sscanf(text, "%31s" WAITED "%n", group, &l.term, &l.outage_ms, &n) == 3 && n) {
-		l.cause = ELECTION_LONG_WAIT;
-		l.has_outage = true;
-		slice_copy(slice_str(text + n), l.from, sizeof l.from);
+		read_cause(text + n, &e);
+	} else if (sscanf(text, "%31s" WAITED "%n", group, &e.term, &e.lasted_ms, &n) == 3 && n) {
+		e.cause = ELECTION_LONG_WAIT;
+		slice_copy(slice_str(text + n), e.member, sizeof e.member);
 	} else {
 		return false;
 	}
-	sscanf(group, SHARD, &l.group);
-	*ret_election = l;
+	sscanf(group, SHARD, &e.group);
+	*ret_event = e;
 	return true;
 }
 
-#define COINCIDE_US 10000000u
 #define MINORITY "; this node hears no majority, and may be cut off itself"
 
 static const struct {
@@ -166,40 +164,63 @@ const char *liveness_cause(enum liveness p)
 	return phrases[p].cause;
 }
 
-bool liveness_coincides(uint64_t a_us, uint64_t a_absent_ms, uint64_t b_us, uint64_t b_absent_ms)
+void event_line_print_liveness(const struct node_event *e, struct buf *text)
 {
-	uint64_t apart_us = a_us > b_us ? a_us - b_us : b_us - a_us;
-
-	/* A node that was paused reports late, but its period includes the other line. */
-	return apart_us <= COINCIDE_US ||
-	       apart_us <= (a_us > b_us ? a_absent_ms : b_absent_ms) * 1000;
+	buf_printf(text, "member %s %s%s (silent for %" PRIu64 ".%" PRIu64 " s)%s", e->member,
+		   phrases[e->liveness].state, phrases[e->liveness].cause, e->lasted_ms / 1000,
+		   e->lasted_ms / 100 % 10, e->in_minority ? MINORITY : "");
 }
 
-void event_line_print_liveness(const struct liveness_line *l, struct buf *text)
+static bool read_liveness(const char *text, struct node_event *ret_event)
 {
-	buf_printf(text, "member %s %s%s (silent for %" PRIu64 ".%" PRIu64 " s)%s", l->member,
-		   phrases[l->liveness].state, phrases[l->liveness].cause, l->absent_ms / 1000,
-		   l->absent_ms / 100 % 10, l->in_minority ? MINORITY : "");
-}
-
-bool event_line_read_liveness(const char *text, struct liveness_line *ret_liveness)
-{
-	struct liveness_line l = {0};
+	struct node_event e = {.kind = LOGGED_LIVENESS};
 	char words[96], known[96];
 	unsigned seconds, tenths;
 
-	if (sscanf(text, "member %63s %95[^(](silent for %9u.%1u", l.member, words, &seconds,
+	if (sscanf(text, "member %63s %95[^(](silent for %9u.%1u", e.member, words, &seconds,
 		   &tenths) != 4)
 		return false;
-	l.absent_ms = seconds * 1000ull + tenths * 100;
-	l.in_minority = strstr(text, MINORITY);
-	for (; l.liveness < LIVENESS_KINDS; l.liveness++) {
-		snprintf(known, sizeof known, "%s%s ", phrases[l.liveness].state,
-			 phrases[l.liveness].cause);
+	e.lasted_ms = seconds * 1000ull + tenths * 100;
+	e.in_minority = strstr(text, MINORITY);
+	for (; e.liveness < LIVENESS_KINDS; e.liveness++) {
+		snprintf(known, sizeof known, "%s%s ", phrases[e.liveness].state,
+			 phrases[e.liveness].cause);
 		if (strcmp(words, known) == 0) {
-			*ret_liveness = l;
+			*ret_event = e;
 			return true;
 		}
 	}
 	return false;
+}
+
+bool event_line_read(struct slice part, const char *text, struct node_event *ret_event)
+{
+	struct node_event e = {.kind = kind_of(part, text)};
+
+	if (e.kind == LOGGED_KINDS)
+		return false;
+	if (e.kind == LOGGED_RESOLVED ||
+	    (e.kind == LOGGED_NOTICE && !read_election(text, &e) && !read_liveness(text, &e)))
+		read_topic(text, &e);
+	*ret_event = e;
+	return true;
+}
+
+#define ACTION_ID_BYTES 12
+
+/* "user 'NAME' ... [NODE ID]" (agent/request/base/events.h) */
+const char *event_line_action_id(struct slice part, const char *text)
+{
+	const char *id = strrchr(text, ' ');
+
+	if (!slice_eq(part, slice_str("event")) || !slice_begins(slice_str(text), EVENT_LINE_USER))
+		return NULL;
+	return strspn(id + 1, "0123456789abcdef") == ACTION_ID_BYTES ? id : NULL;
+}
+
+struct slice event_line_backup(const char *text)
+{
+	const char *from = strstr(text, EVENT_LINE_BACKUP), *to = from ? strrchr(from, '[') : NULL;
+
+	return slice_of(from, to ? (size_t)(to - 1 - from) : 0);
 }

@@ -117,6 +117,8 @@ static int data_dir(const struct conf_node *node, char *ret_path, struct err *e)
 
 static int clean_node(const struct conf_node *node, const char *data, struct err *e)
 {
+	static const char *const files[] = {CONTROL_LOG_FILE, LOG_RECORDS_FILE,
+					    LOG_RECORDS_FILE ".1", CONTROL_PID_FILE};
 	struct control_look look;
 
 	control_of(node)->look(node, &look);
@@ -128,10 +130,8 @@ static int clean_node(const struct conf_node *node, const char *data, struct err
 		rc = check_lock(data, e);
 	if (rc == 0)
 		rc = remove_dir(data, e);
-	if (rc == 0)
-		rc = remove_file(node, CONTROL_LOG_FILE, e);
-	if (rc == 0)
-		rc = remove_file(node, CONTROL_PID_FILE, e);
+	for (size_t i = 0; rc == 0 && i < sizeof files / sizeof *files; i++)
+		rc = remove_file(node, files[i], e);
 	if (rc == 0)
 		log_older_remove(node);
 	return rc;

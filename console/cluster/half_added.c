@@ -136,9 +136,8 @@ static void stop_here(const struct conf_node *node)
 static void remove_files(const struct half_added *h)
 {
 	static const char *const names[] = {
-		"data",	  "agent.ini",	 "node.crt",	"node.crt.renewals",
-		"ca.crt", "droverd.log", "droverd.pid", "members",
-		MARK_FILE};
+		"data",	       "agent.ini",   "node.crt", "node.crt.renewals", "ca.crt",
+		"droverd.log", "droverd.pid", "members",  MARK_FILE,	       LOG_RECORDS_FILE};
 	char path[CONF_PATH_MAX + 32];
 
 	for (size_t i = 0; h->was_there && i < sizeof names / sizeof names[0]; i++) {

@@ -1,5 +1,6 @@
 #include "agent/request/admin/job_events.h"
 
+#include "agent/base/event_log.h"
 #include "agent/members/roles.h"
 #include "agent/request/admin/variable_rows.h"
 #include "agent/request/base/events.h"
@@ -7,7 +8,6 @@
 #include "agent/request/base/service.h"
 #include "agent/sql/command.h"
 #include "common/proto/fs.h"
-#include "common/proto/event_line.h"
 #include "common/proto/privileges.h"
 
 /* Only the start: the leaders log the handover itself. */
@@ -132,6 +132,8 @@ void job_events_record(const struct job *job, struct slice body)
 		put_sql(job, body, &text);
 	if (text.len > 0)
 		events_record_once(job->service, job_user(job), job->sql.client, job->sql.sequence,
+				   job->kind == JOB_TRANSFER ? EVENT_OF(TRANSFER)
+							     : EVENT_OF(ACTION),
 				   buf_str(&text));
 	buf_done(&text);
 }

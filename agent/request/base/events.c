@@ -1,9 +1,9 @@
 #include "agent/request/base/events.h"
 
+#include "agent/base/event_log.h"
 #include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
 #include "common/log.h"
-#include "common/proto/event_line.h"
 
 #include <sodium.h>
 #include <stdarg.h>
@@ -11,8 +11,35 @@
 
 #define LINE_BYTES (EVENT_TEXT_MAX + 384)
 
+/* Releases up to 0.4.0 ignore what follows the NUL. */
+static void send_copies(struct service *svc, const struct node_event *e, const char *line)
+{
+	json_t *record = node_event_json(e);
+	struct buf b;
+
+	buf_init(&b, LINE_BYTES);
+	buf_append(&b, line, strlen(line) + 1);
+	json_put(&b, record);
+	neighbours_send(svc->neighbours, RPC_EVENT, b.failed ? slice_str(line) : buf_slice(&b));
+	buf_done(&b);
+	json_decref(record);
+}
+
+static void log_copy(const char *line, size_t size)
+{
+	size_t n = strlen(line) + 1;
+	json_t *record = n < size ? json_loads(line + n, 0, NULL) : NULL;
+	struct node_event e;
+
+	if (node_event_read(record, &e))
+		event_log(LOG_INFO, &e, "%s", line);
+	else
+		log_with_record(LOG_INFO, "event", line, NULL);
+	json_decref(record);
+}
+
 void events_record_once(struct service *svc, const char *user, uint64_t client, uint64_t sequence,
-			const char *text)
+			const struct node_event *e, const char *text)
 {
 	uint64_t key[2] = {client, sequence}, id[2];
 	char line[LINE_BYTES];
@@ -29,8 +56,8 @@ void events_record_once(struct service *svc, const char *user, uint64_t client, 
 			   sizeof key);
 	snprintf(line + n, sizeof line - n, " [%s %012llx]", svc->conf->name,
 		 (unsigned long long)id[0] >> 16);
-	log_action(line);
-	neighbours_send(svc->neighbours, RPC_EVENT, slice_str(line));
+	event_log(LOG_INFO, e, "%s", line);
+	send_copies(svc, e, line);
 }
 
 void events_record(struct service *svc, const char *user, const char *fmt, ...)
@@ -41,7 +68,7 @@ void events_record(struct service *svc, const char *user, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
-	events_record_once(svc, user, 0, 0, text);
+	events_record_once(svc, user, 0, 0, EVENT_OF(ACTION), text);
 }
 
 void events_call(struct service *svc, struct rpc_call *take_call)
@@ -56,7 +83,7 @@ void events_call(struct service *svc, struct rpc_call *take_call)
 	}
 	slice_copy(text, line, sizeof line);
 	if (who->role == LINK_ROLE_NODE)
-		log_action(line);
+		log_copy(line, text.n);
 	else
 		events_record(svc, who->name, "%s", line);
 	rpc_reply(take_call, 0, slice_str(""));

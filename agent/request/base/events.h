@@ -18,6 +18,7 @@
 
 #define EVENT_TEXT_MAX 512
 
+struct node_event;
 struct service;
 
 /* Call it after the action has succeeded. The text is in the past tense and contains no secrets. */
@@ -26,8 +27,8 @@ void events_record(struct service *svc, const char *user, const char *fmt, ...)
 /* The same for a request that may be sent again, to any node: with a client id and a sequence, all
  * repetitions get one id. */
 void events_record_once(struct service *svc, const char *user, uint64_t client, uint64_t sequence,
-			const char *text);
-/* RPC_EVENT: the text of an admin's action, or a complete line from another node. */
+			const struct node_event *e, const char *text);
+/* RPC_EVENT: the text of an admin's action, or a complete line and record from another node. */
 void events_call(struct service *svc, struct rpc_call *take_call);
 
 #endif

@@ -168,6 +168,9 @@ static int answer(struct job *job, const json_t *query, system_read *read, void 
 		rc = err_set(e, ERR_AUTH, "only admins may read logs or reset statistics");
 	} else if (strcmp(what, "log") == 0) {
 		result = search_log(svc, query);
+		if (json_field_flag(query, "records"))
+			json_object_set_new(result, "records",
+					    log_search_records(query, svc->conf->dir));
 	} else if (strcmp(what, "reset") == 0) {
 		statement_stats_reset(svc->statements);
 		result = json_object();

@@ -2,7 +2,8 @@
  * "what" selects:
  *
  *	history   {"node":2,"span_ms":…,"detail":…}: status_history.h
- *	log       common/log_search.h; for admins. "in_memory": the agent has no log file
+ *	log       common/log_search.h; for admins. "in_memory": the agent has no log file.
+ *	          With "records":true, "records" has the result of log_search_records
  *	changes   change_search.h
  *	plan      {"id":…} -> ["SCAN t"]: the plan of a statement in statement_stats.h
  *	reset     clears the statement statistics; for admins

@@ -27,9 +27,11 @@ static void path_to(const struct pod *p, const char *name, char ret_path[PATH_RO
 /* The volume itself may hold more, such as lost+found. */
 static void clear(const struct pod *p)
 {
-	static const char *const names[] = {"agent.ini",   "data",	  "members",	"node.key",
-					    "node.crt",	   "http.key",	  "http.crt",	"ca.crt",
-					    "droverd.pid", "droverd.log", POD_LEFT_FILE};
+	static const char *const names[] = {"agent.ini",	  "data",	 "members",
+					    "node.key",		  "node.crt",	 "http.key",
+					    "http.crt",		  "ca.crt",	 "droverd.pid",
+					    "droverd.log",	  POD_LEFT_FILE, LOG_RECORDS_FILE,
+					    LOG_RECORDS_FILE ".1"};
 	char path[PATH_ROOM];
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {

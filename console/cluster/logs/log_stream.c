@@ -20,7 +20,6 @@
 #define CHUNK_BYTES 65536
 #define LINE_BYTES_MAX (CHUNK_BYTES - 1)
 #define WHEN_BYTES 24
-#define EVENT_ID_BYTES 12
 #define EVENT_IDS_MAX 100000 /* then all are forgotten, and an event may be shown again */
 #define LIVENESS_KEPT (2 * CONF_NODES_MAX)
 
@@ -41,7 +40,7 @@ struct source {
 
 /* A line about another member's absence or return that was returned. */
 struct liveness_shown {
-	struct liveness_line line;
+	struct node_event event;
 	const struct conf_node *witness;
 	uint64_t at_us;
 };
@@ -244,6 +243,7 @@ static void split(struct source *s, const char *line, struct log_record *ret_rec
 		.node = s->node,
 		.level = s->level,
 		.continued = continued,
+		.is_event = is_event(&p),
 		.line = line,
 		.part = p.part,
 		.part_n = p.part_n,
@@ -299,13 +299,12 @@ static bool next_of_all(struct log_stream *m, bool following, struct log_record 
 	return true;
 }
 
-/* Every node logs a copy of "user 'NAME' ... [NODE ID]" (agent/request/base/events.h). */
+/* Every node logs a copy of an administrative event. */
 static bool is_repeated(struct log_stream *m, const struct log_record *r)
 {
-	const char *id = strrchr(r->text, ' ');
+	const char *id = event_line_action_id(slice_of(r->part, r->part_n), r->text);
 
-	if (!slice_begins(slice_str(r->part), "event " EVENT_LINE_USER) || !id ||
-	    strspn(id + 1, "0123456789abcdef") != EVENT_ID_BYTES)
+	if (!id)
 		return false;
 	if (json_object_get(m->event_ids, id))
 		return true;
@@ -323,14 +322,17 @@ static bool is_second_witness(struct log_stream *m, const struct log_record *r)
 	struct liveness_shown now = {.witness = r->node};
 	struct tm tm = {0};
 
-	if (!event_line_read_liveness(r->text, &now.line) || !strptime(r->when, "%FT%T", &tm))
+	if (!event_line_read(slice_of(r->part, r->part_n), r->text, &now.event) ||
+	    now.event.kind != LOGGED_LIVENESS || !strptime(r->when, "%FT%T", &tm))
 		return false;
 	now.at_us = (uint64_t)timegm(&tm) * 1000000;
 	for (size_t i = 0; i < m->shown_n && i < LIVENESS_KEPT; i++) {
 		const struct liveness_shown *p = &m->shown[i];
-		if (p->witness != now.witness && strcmp(p->line.member, now.line.member) == 0 &&
-		    liveness_is_absent(p->line.liveness) == liveness_is_absent(now.line.liveness) &&
-		    liveness_coincides(p->at_us, p->line.absent_ms, now.at_us, now.line.absent_ms))
+		if (p->witness != now.witness && strcmp(p->event.member, now.event.member) == 0 &&
+		    liveness_is_absent(p->event.liveness) ==
+			    liveness_is_absent(now.event.liveness) &&
+		    liveness_coincides(p->at_us, p->event.lasted_ms, now.at_us,
+				       now.event.lasted_ms))
 			return true;
 	}
 	m->shown[m->shown_n++ % LIVENESS_KEPT] = now;

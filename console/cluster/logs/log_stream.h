@@ -26,6 +26,7 @@ struct log_record {
 	char when[25];	      /* "" before the first line with a time */
 	enum log_level level; /* level of the line that it belongs to */
 	bool continued;	      /* a line without a time of its own */
+	bool is_event;	      /* its part is `event` or `fault` */
 	const char *line;     /* the whole line, without newline */
 	const char *part;     /* "raft"; points into line, part_n bytes; "" when continued */
 	size_t part_n;

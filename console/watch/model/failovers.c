@@ -4,7 +4,7 @@
  * says why it was held and for how long writes stopped. Elections that replace the same leader
  * within FAILOVER_US are one failover, whose text is rewritten as more becomes known.
  */
-#include "common/proto/event_line.h"
+#include "common/proto/node_event.h"
 #include "console/text/text.h"
 #include "console/watch/model/model_state.h"
 
@@ -162,7 +162,7 @@ static void add_wait(struct model *m, const struct takeover *t)
 	describe(m, f);
 }
 
-bool failovers_read(struct model *m, const struct log_line *line)
+void failovers_take(struct model *m, const struct log_line *line, const struct node_event *e)
 {
 	static const char *const causes[ELECTION_CAUSES] = {
 		[ELECTION_KILLED] = "killed",
@@ -171,26 +171,24 @@ bool failovers_read(struct model *m, const struct log_line *line)
 		[ELECTION_SILENT] = silent,
 		[ELECTION_STEPPED_DOWN] = "stepped down",
 	};
-	struct election_line l;
 
-	if (!event_line_read_election(line->text, &l) || l.group >= STATUS_GROUPS_MAX)
-		return false;
+	if (e->group >= STATUS_GROUPS_MAX)
+		return;
 	struct takeover t = {.at_us = line->at_us,
-			     .term = l.term,
-			     .group = l.group,
+			     .term = e->term,
+			     .group = e->group,
 			     .leader = line->node,
-			     .cause = causes[l.cause],
-			     .outage_ms = l.outage_ms};
-	if (l.cause != ELECTION_UNKNOWN) {
+			     .cause = causes[e->cause],
+			     .outage_ms = e->lasted_ms};
+	if (e->cause != ELECTION_UNKNOWN) {
 		t.from_name =
-			l.cause == ELECTION_REELECTED ? model_node_name(m, line->node) : l.from;
+			e->cause == ELECTION_REELECTED ? model_node_name(m, line->node) : e->member;
 		t.from = model_node_id(m, t.from_name, UINT32_MAX);
 	}
-	if (l.cause == ELECTION_LONG_WAIT)
+	if (e->cause == ELECTION_LONG_WAIT)
 		add_wait(m, &t);
 	else
 		failovers_add(m, &t);
-	return true;
 }
 
 static bool is_absent(const struct model *m, uint32_t id, uint64_t at_us)

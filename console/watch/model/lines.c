@@ -35,7 +35,7 @@ void lines_take(struct model *m, uint32_t node, const json_t *log, bool keep)
 	l->part = parts.part;
 	l->part_n = parts.part_n;
 	l->text = parts.text;
-	logged_events_take(m, l);
+	logged_events_take(m, l, json_object_get(log, "event"));
 	if (!keep) {
 		free(l);
 		return;

@@ -1,6 +1,7 @@
 #include "console/watch/model/live.h"
 
 #include "common/clock.h"
+#include "common/log_search.h"
 #include "console/cluster/cluster.h"
 #include "console/cluster/logs/log_stream.h"
 #include "console/cluster/members.h"
@@ -23,9 +24,11 @@
 #define LINES_AT_ONCE 500 /* lines read from files before the caller continues */
 #define SILENT_MS 3000	  /* a running process counts as unreachable after this time */
 #define QUIET_MS 1500	  /* a container that reports nothing for so long is looked at */
+#define SECOND_BYTES 19	  /* of a timestamp without its fraction */
+#define RECORDS_MAX 100	  /* that wait for their lines; then all are dropped */
 
 /* Labels of texts in the mailbox. */
-enum { OF_STATUS, OF_PULSE, OF_LOG, OF_ENTRY, OF_LOAD };
+enum { OF_STATUS, OF_PULSE, OF_LOG, OF_ENTRY, OF_LOAD, OF_RECORD };
 
 struct live_node {
 	struct live *live;
@@ -42,6 +45,7 @@ struct live_node {
 	uint64_t told_ms;	      /* time of its last report */
 	struct control_look over_ssh; /* valid if `probed` */
 	bool silent, probed;
+	json_t *records; /* of events whose lines have not arrived yet, by line */
 	/* Written by the network's threads, so protected by live's lock: */
 	bool heard; /* the first attempt to connect has succeeded or failed */
 	bool up;
@@ -97,9 +101,9 @@ static void on_log(void *ctx, const char *topic, uint64_t number, struct slice i
 {
 	struct live_node *node = ctx;
 
-	(void)topic;
 	(void)number;
-	mailbox_put(node->live->mailbox, node->conf->id, OF_LOG, item);
+	mailbox_put(node->live->mailbox, node->conf->id,
+		    strcmp(topic, "log") == 0 ? OF_LOG : OF_RECORD, item);
 }
 
 static void connect_node(struct live_node *node)
@@ -119,8 +123,10 @@ static void connect_node(struct live_node *node)
 	 * the process's state is shown. */
 	rpc_subscribe(node->conn, "stats", on_status, node, NULL);
 	rpc_subscribe(node->conn, "pulse", on_status, node, NULL);
-	if (!conf_is_here(node->conf))
-		rpc_subscribe(node->conn, "log", on_log, node, NULL);
+	if (conf_is_here(node->conf))
+		return;
+	rpc_subscribe(node->conn, "log_records", on_log, node, NULL);
+	rpc_subscribe(node->conn, "log", on_log, node, NULL);
 }
 
 static void disconnect_node(struct live_node *node)
@@ -139,7 +145,8 @@ static void follow_members(struct live *l)
 		if (i == l->nodes_n) {
 			*node = (struct live_node){.live = l,
 						   .conf = &l->conf->nodes[i],
-						   .silent_ms = clock_mono_ms()};
+						   .silent_ms = clock_mono_ms(),
+						   .records = json_object()};
 			l->nodes_n++;
 		}
 		if (node->conf->removed && node->conn)
@@ -338,9 +345,30 @@ static void look_at_logs(struct live *l)
 	l->has_line = log_stream_next(l->logs, true, &l->line);
 }
 
-static json_t *line_of(const char *text, size_t n)
+/* Moves the line's record, if there is one, from `records` to the result. */
+static json_t *line_of(const char *text, size_t n, json_t *records)
 {
-	return json_pack("{s:o}", "line", json_text(slice_of(text, n)));
+	json_t *of = json_pack("{s:o}", "line", json_text(slice_of(text, n)));
+	const char *line = json_field_text(of, "line");
+
+	json_object_set(of, "event", json_object_get(records, line));
+	json_object_del(records, line);
+	return of;
+}
+
+static json_t *line_of_file(const struct log_record *r)
+{
+	/* Threads may write their records slightly out of order, so search the whole second. */
+	json_t *query =
+		r->is_event ? json_pack("{s:s#,s:s,s:[o]}", "since", r->when, SECOND_BYTES, "until",
+					r->when, "words", json_text(slice_str(r->text)))
+			    : NULL;
+	json_t *records = query ? log_search_records(query, r->node->dir) : NULL;
+	json_t *of = line_of(r->line, strlen(r->line), records);
+
+	json_decref(records);
+	json_decref(query);
+	return of;
 }
 
 static bool next_line(struct live *l, struct news *ret_news)
@@ -351,7 +379,7 @@ static bool next_line(struct live *l, struct news *ret_news)
 	*ret_news = (struct news){.at_us = clock_steady_us(),
 				  .node = l->line.node->id,
 				  .kind = NEWS_LOG,
-				  .of = line_of(l->line.line, strlen(l->line.line))};
+				  .of = line_of_file(&l->line)};
 	l->has_line = log_stream_next(l->logs, true, &l->line);
 	return true;
 }
@@ -385,8 +413,8 @@ static void learn(struct live *l, struct live_node *node, const json_t *status)
 
 static bool read_letter(struct live *l, const struct letter *letter, struct news *ret_news)
 {
-	static const enum news_kind kinds[] = {NEWS_STATUS, NEWS_STATUS, NEWS_LOG, NEWS_ENTRY,
-					       NEWS_LOAD};
+	static const enum news_kind kinds[] = {NEWS_STATUS, NEWS_STATUS, NEWS_LOG,
+					       NEWS_ENTRY,  NEWS_LOAD,	 NEWS_LOG};
 	struct live_node *node = letter->node ? node_by_id(l, letter->node) : NULL;
 	enum news_kind kind = kinds[letter->label];
 	json_t *of;
@@ -394,8 +422,14 @@ static bool read_letter(struct live *l, const struct letter *letter, struct news
 	/* The node was removed meanwhile, or its log is read from the file. */
 	if (node && (node->conf->removed || (kind == NEWS_LOG && conf_is_here(node->conf))))
 		return false;
+	if (node && letter->label == OF_RECORD) {
+		if (json_object_size(node->records) == RECORDS_MAX)
+			json_object_clear(node->records);
+		log_search_add_record(node->records, slice_of(letter->text, letter->size_bytes));
+		return false;
+	}
 	if (kind == NEWS_LOG)
-		of = line_of(letter->text, letter->size_bytes);
+		of = line_of(letter->text, letter->size_bytes, node ? node->records : NULL);
 	else
 		of = json_loadb(letter->text, letter->size_bytes, 0, NULL);
 	if (!json_is_object(of)) {
@@ -558,8 +592,10 @@ void live_free(struct live *l)
 {
 	if (!l)
 		return;
-	for (uint32_t i = 0; i < l->nodes_n; i++)
+	for (uint32_t i = 0; i < l->nodes_n; i++) {
 		rpc_conn_free(l->nodes[i].conn);
+		json_decref(l->nodes[i].records);
+	}
 	container_watch_free(l->containers);
 	load_watch_free(l->loads);
 	newest_free(l->newest);

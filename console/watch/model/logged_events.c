@@ -1,4 +1,4 @@
-/* Finds events in the agents' log lines. A line may arrive twice, and at any time. */
+/* Adds the events that agents have logged. A line may arrive twice, and at any time. */
 #include "console/watch/model/model_state.h"
 
 #include "common/proto/event_line.h"
@@ -22,7 +22,9 @@ static const struct rule {
 	[LOGGED_RESOLVED] = {EVENT_HEALED, ALWAYS},
 	[LOGGED_BASE_COPY] = {EVENT_SNAPSHOT, ALWAYS},
 	[LOGGED_ACTION] = {EVENT_COMMAND, ALWAYS},
-	[LOGGED_OTHER] = {EVENT_PROBLEM, ALWAYS},
+	[LOGGED_NOTICE] = {EVENT_PROBLEM, ALWAYS},
+	[LOGGED_ELECTION] = {EVENT_LEADER, ALWAYS},
+	[LOGGED_LIVENESS] = {EVENT_MEMBER, ALWAYS},
 };
 
 static bool is_known(const struct model *m, const struct event *what, const char *text)
@@ -58,69 +60,80 @@ static bool is_witnessed(const struct model *m, const struct event *what)
 	return false;
 }
 
-/* false: the line is not about another member's absence or return. */
-static bool read_liveness(struct model *m, const struct log_line *line)
+static void add_liveness(struct model *m, const struct log_line *line, const struct node_event *l)
 {
-	struct liveness_line l;
-
-	if (!event_line_read_liveness(line->text, &l))
-		return false;
 	struct event what = {.at_us = line->at_us,
-			     .kind = l.liveness == LIVENESS_BACK	    ? EVENT_UP
-				     : l.liveness == LIVENESS_REMOVED	    ? EVENT_MEMBER
-				     : l.liveness == LIVENESS_PROCESS_ENDED ? EVENT_DOWN
-									    : EVENT_UNREACHABLE,
-			     .node = model_node_id(m, l.member, 0),
+			     .kind = l->liveness == LIVENESS_BACK	     ? EVENT_UP
+				     : l->liveness == LIVENESS_REMOVED	     ? EVENT_MEMBER
+				     : l->liveness == LIVENESS_PROCESS_ENDED ? EVENT_DOWN
+									     : EVENT_UNREACHABLE,
+			     .node = model_node_id(m, l->member, 0),
 			     .group = -1,
-			     .trouble = liveness_is_absent(l.liveness),
-			     .cause = liveness_cause(l.liveness),
-			     .lasted_ms = l.absent_ms,
+			     .trouble = liveness_is_absent(l->liveness),
+			     .cause = liveness_cause(l->liveness),
+			     .lasted_ms = l->lasted_ms,
 			     .witness = line->node,
-			     .in_minority = l.in_minority};
-	snprintf(what.member, sizeof what.member, "%s", l.member);
+			     .in_minority = l->in_minority};
+	slice_copy(slice_str(l->member), what.member, sizeof what.member);
 	/* The samples show what has changed since the opening. */
-	bool is_past = line->at_us < m->opened_us + (what.trouble ? l.absent_ms * 1000 : 0);
+	bool is_past = line->at_us < m->opened_us + (what.trouble ? l->lasted_ms * 1000 : 0);
 	if (is_past && !is_witnessed(m, &what))
 		events_add(m, &what, "%s: %s", model_node_name(m, line->node), line->text);
-	return true;
 }
 
-/* Fills in the fields of an event that a node has logged about itself. */
-static void classify(struct event *e, const struct log_line *line, const char *name)
+/* Never 0. */
+static uint32_t topic_number(const char *topic)
 {
-	e->trouble = e->kind == EVENT_DOWN || (e->kind != EVENT_HEALED && line->level >= LOG_WARN);
-	if (e->kind == EVENT_DOWN)
-		e->cause = "it was stopped";
-	if (e->kind == EVENT_UP || e->kind == EVENT_DOWN)
-		snprintf(e->member, sizeof e->member, "%s", name);
-	else if (slice_eq(slice_of(line->part, line->part_n), slice_str("fault")))
-		e->topic = TOPIC_FAULTS;
-	else if (e->kind == EVENT_PROBLEM || e->kind == EVENT_HEALED)
-		e->topic = event_line_topic(line->text);
+	uint32_t hash = 0;
+
+	for (; *topic; topic++)
+		hash = hash * 31 + (unsigned char)*topic;
+	return hash ? hash : 1;
 }
 
-void logged_events_take(struct model *m, const struct log_line *line)
+/* Adds an event that a node has logged about itself, or about an administrator's action. */
+static void add_own(struct model *m, const struct log_line *line, const struct node_event *e)
 {
-	const struct rule *r =
-		&rules[event_line_kind(slice_of(line->part, line->part_n), line->text)];
 	const char *name = model_node_name(m, line->node);
+	struct event what = {.at_us = line->at_us,
+			     .kind = rules[e->kind].kind,
+			     .node = e->kind == LOGGED_ACTION ? 0 : line->node,
+			     .group = -1,
+			     .cause = e->kind == LOGGED_STOP ? "it was stopped" : NULL};
 	char text[TEXT_MAX];
 
-	if (r->shown == NEVER || (r->shown == BEFORE_OPENING && line->at_us >= m->opened_us))
-		return;
-	if (line->at_us < m->begin_us)
-		m->begin_us = line->at_us;
-	if (r->kind != EVENT_COMMAND && (failovers_read(m, line) || read_liveness(m, line)))
-		return;
-	struct event what = {.at_us = line->at_us,
-			     .kind = r->kind,
-			     .node = r->kind == EVENT_COMMAND ? 0 : line->node,
-			     .group = -1};
-	classify(&what, line, name);
-	if (!what.node || r->kind == EVENT_UP)
+	what.trouble =
+		what.kind == EVENT_DOWN || (what.kind != EVENT_HEALED && line->level >= LOG_WARN);
+	if (e->kind == LOGGED_START || e->kind == LOGGED_STOP)
+		snprintf(what.member, sizeof what.member, "%s", name);
+	else if (e->kind == LOGGED_FAULT || e->kind == LOGGED_FAULT_ENDED)
+		what.topic = TOPIC_FAULTS;
+	else if (e->kind == LOGGED_NOTICE || e->kind == LOGGED_RESOLVED)
+		what.topic = topic_number(e->topic);
+	if (!what.node || e->kind == LOGGED_START)
 		snprintf(text, sizeof text, "%s", line->text);
 	else
 		snprintf(text, sizeof text, "%s: %s", name, line->text);
 	if (!is_known(m, &what, text))
 		events_add(m, &what, "%s", text);
+}
+
+void logged_events_take(struct model *m, const struct log_line *line, const json_t *record)
+{
+	struct node_event e;
+
+	if (!node_event_read(record, &e) &&
+	    !event_line_read(slice_of(line->part, line->part_n), line->text, &e))
+		return;
+	const struct rule *r = &rules[e.kind];
+	if (r->shown == NEVER || (r->shown == BEFORE_OPENING && line->at_us >= m->opened_us))
+		return;
+	if (line->at_us < m->begin_us)
+		m->begin_us = line->at_us;
+	if (e.kind == LOGGED_ELECTION)
+		failovers_take(m, line, &e);
+	else if (e.kind == LOGGED_LIVENESS)
+		add_liveness(m, line, &e);
+	else
+		add_own(m, line, &e);
 }

@@ -114,7 +114,8 @@ void events_command(struct model *m, const json_t *command);
 
 /* Returns `otherwise` if no member has the name. */
 uint32_t model_node_id(const struct model *m, const char *name, uint32_t otherwise);
-void logged_events_take(struct model *m, const struct log_line *line);
+/* record: NULL if the line came without one. */
+void logged_events_take(struct model *m, const struct log_line *line, const json_t *record);
 
 /* One group's new leader. */
 struct takeover {
@@ -127,8 +128,8 @@ struct takeover {
 };
 
 void failovers_add(struct model *m, const struct takeover *t);
-/* false: the line is not about a new leader. */
-bool failovers_read(struct model *m, const struct log_line *line);
+struct node_event;
+void failovers_take(struct model *m, const struct log_line *line, const struct node_event *e);
 
 /* --- lines.c --- */
 /* keep false: only looks for an event. */

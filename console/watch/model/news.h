@@ -15,7 +15,8 @@
  *             "no_host":true if ssh does not reach its host
  *   past      from before the console was opened (past.h): {"line":"…"}, an event in a log, or
  *             {"samples":[…]}, newest first, as in the agent's history but with "at_us"
- *   log       {"line":"2026-01-31T23:59:59.123Z info  raft  …"}: a line of an agent's log
+ *   log       {"line":"2026-01-31T23:59:59.123Z info  raft  …"}: a line of an agent's log;
+ *             here and in `past`, "event" is its record, if known (common/proto/node_event.h)
  *   entry     a change in a log, in the format of the change feed: drover-change-data-capture(7)
  *   command   a command of the operator: {"id":7,"text":"kill n2"} when it begins,
  *             {"id":7,"code":0,"ms":31,"says":"…"} when it ends

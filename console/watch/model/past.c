@@ -73,8 +73,9 @@ static void fetch_lines(const struct fetching *f, const struct node_set *set, bo
 {
 	if (limit == 0)
 		return;
-	json_t *query = json_pack("{s:s,s:b,s:s,s:s,s:i}", "what", "log", "events", events, "since",
-				  f->since, "until", f->until, "limit", (int)limit);
+	json_t *query =
+		json_pack("{s:s,s:b,s:b,s:s,s:s,s:i}", "what", "log", "events", events, "records",
+			  true, "since", f->since, "until", f->until, "limit", (int)limit);
 	json_t *result = search_logs(f->cli, query, up ? set : NULL, up ? NULL : set);
 	const json_t *m;
 
@@ -84,7 +85,7 @@ static void fetch_lines(const struct fetching *f, const struct node_set *set, bo
 					    json_field_text(m, "text"));
 		tell(f, events ? NEWS_PAST : NEWS_LOG,
 		     id_of(f->cli->conf, json_field_text(m, "node")),
-		     json_pack("{s:o}", "line", line));
+		     json_pack("{s:o,s:O*}", "line", line, "event", json_object_get(m, "event")));
 	}
 
 	json_decref(result);

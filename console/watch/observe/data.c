@@ -112,14 +112,13 @@ static json_t *logged_backup(struct cli *cli, const struct node_set *up, bool *r
 				  "' " EVENT_LINE_BACKUP, "limit", 1);
 	json_t *result = search_logs(cli, query, up, NULL), *backup = NULL;
 	const json_t *last = json_array_get(json_object_get(result, "matches"), 0);
-	const char *text = strstr(json_field_text(last, "text"), EVENT_LINE_BACKUP);
+	struct slice text = event_line_backup(json_field_text(last, "text"));
 	uint64_t at_us, now_us = clock_wall_us();
 
-	if (text && strrchr(text, '[') &&
-	    moment_parse(json_field_text(last, "time"), &at_us, NULL) == 0)
+	if (text.n && moment_parse(json_field_text(last, "time"), &at_us, NULL) == 0)
 		backup = json_pack("{s:f,s:s%}", "age_s",
 				   now_us > at_us ? (double)(now_us - at_us) / 1e6 : 0, "text",
-				   text, (size_t)(strrchr(text, '[') - 1 - text));
+				   (const char *)text.p, text.n);
 	*ret_searched = json_field_count(result, "missing") < up->n;
 	json_decref(result);
 	json_decref(query);

@@ -22,7 +22,8 @@ extern const struct field search_log_fields[], search_wal_fields[], search_wal_t
 int search_parse(enum search_kind kind, int argc, char *const *argv, json_t **ret_query,
 		 struct err *e);
 
-/* The log of a node that does not respond is read through its control. */
+/* The log of a node that does not respond is read through its control. If the query has
+ * "records":true, a match has the record of its event as "event", if that is available. */
 json_t *search_logs(struct cli *cli, const json_t *query, const struct node_set *up,
 		    const struct node_set *silent);
 /* Each group is searched on the node that has most of its log. If `since` is older, an admin's

@@ -35,18 +35,23 @@ static json_t *search_node(const struct searching *s, size_t i)
 	    !json_object_get(found, "in_memory"))
 		return found;
 	control_path(node, CONTROL_LOG_FILE, path, sizeof path);
-	if (!found && conf_is_here(node) && (found = log_search_files(s->query, path)))
+	if (!found && conf_is_here(node) && (found = log_search_files(s->query, path))) {
+		if (json_field_flag(s->query, "records"))
+			json_object_set_new(found, "records",
+					    log_search_records(s->query, node->dir));
 		return found;
+	}
 	if (control_of(node)->open_log(node, &(struct control_log){.lines = FETCHED_LINES}, &fd,
 				       &why))
 		return found ? found
 			     : json_pack("{s:o}", "error",
 					 json_text(slice_str(e.code ? e.text : why.text)));
+	json_t *fetched = log_search_stream(s->query, fd);
+	json_object_set(fetched, "records", json_object_get(found, "records"));
 	json_decref(found);
-	found = log_search_stream(s->query, fd);
-	if (json_field_count(found, "searched") > FETCHED_LINES / 2)
-		json_object_set_new(found, "complete", json_false());
-	return found;
+	if (json_field_count(fetched, "searched") > FETCHED_LINES / 2)
+		json_object_set_new(fetched, "complete", json_false());
+	return fetched;
 }
 
 static void search_one(void *ctx, size_t i)
@@ -54,16 +59,18 @@ static void search_one(void *ctx, size_t i)
 	struct searching *s = ctx;
 	const struct conf_node *node = s->nodes.nodes[i];
 	json_t *part = s->parts[i] = search_node(s, i), *matches = json_array();
+	const json_t *records = json_object_get(part, "records");
 	const char *line;
 
 	for (size_t k = 0;
 	     (line = json_string_value(json_array_get(json_object_get(part, "lines"), k))); k++) {
 		struct log_parts p;
 		log_parts_of(line, &p);
-		json_array_append_new(matches,
-				      json_pack("{s:s,s:s,s:s,s:s%,s:s}", "time", p.when, "node",
-						node->name, "level", log_level_name(p.level),
-						"part", p.part, p.part_n, "text", p.text));
+		json_array_append_new(matches, json_pack("{s:s,s:s,s:s,s:s%,s:s,s:O*}", "time",
+							 p.when, "node", node->name, "level",
+							 log_level_name(p.level), "part", p.part,
+							 p.part_n, "text", p.text, "event",
+							 json_object_get(records, line)));
 	}
 
 	if (json_object_get(part, "in_memory"))

@@ -1,7 +1,7 @@
 #include "console/watch/report/incidents.h"
 
 #include "common/clock.h"
-#include "common/proto/event_line.h"
+#include "common/proto/node_event.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -77,6 +77,7 @@ run_is 0 'a node is added' d member add n4
 holds 'it is among the nodes' until_true 60 has '"is":"cluster".*"n4"'
 holds 'its process is looked at' until_true 60 is_seen 4 up ',"pid"'
 holds 'its log is read' until_true 60 has '"node":4,"is":"log".*serving clients'
+holds 'events in the logs have their records' until_true 60 has '"is":"log".*"event":\{"kind":"'
 holds 'it tells its status' until_true 60 has '"node":4,"is":"status"'
 ends 'it ends'
 
@@ -91,6 +92,8 @@ holds 'and unreachable when it does not, with the reason' \
 run_is 0 'it is started' d start 1
 holds 'it is up again' until_true 60 is_seen 1 up
 holds 'its log comes over the network' until_true 60 has '"node":[234],"is":"log".*n1'
+must fault add n2 disk-slow 1ms
+holds 'with the records of events' until_true 60 has '"node":2,"is":"log".*disk-slow.*"event":\{"kind":"fault"\}'
 ends 'it ends'
 
 finish

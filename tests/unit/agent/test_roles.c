@@ -48,6 +48,8 @@ static void the_log_is_for_admins_and_other_feeds_for_all_but_joiners_and_proxie
 	assert_true(roles_may_watch(LINK_ROLE_ADMIN, "log"));
 	assert_false(roles_may_watch(LINK_ROLE_WRITER, "log"));
 	assert_false(roles_may_watch(LINK_ROLE_READER, "log"));
+	assert_true(roles_may_watch(LINK_ROLE_ADMIN, "log_records"));
+	assert_false(roles_may_watch(LINK_ROLE_READER, "log_records"));
 	assert_true(roles_may_watch(LINK_ROLE_READER, "stats"));
 	assert_true(roles_may_watch(LINK_ROLE_READER, "events"));
 	assert_false(roles_may_watch(LINK_ROLE_JOIN, "stats"));

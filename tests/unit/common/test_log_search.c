@@ -92,10 +92,25 @@ static void a_search_finds_what_a_plain_scan_finds(void **state)
 	rmdir(directory);
 }
 
+static void only_whole_record_lines_are_taken(void **state)
+{
+	json_t *records = json_object(), *wanted = json_pack("{s:{s:i}}", "a line", "n", 1);
+
+	(void)state;
+	log_search_add_record(records, slice_str(""));
+	log_search_add_record(records, slice_str("no record"));
+	log_search_add_record(records, slice_str("torn\t{\"n\":another line\t{\"n\":2}"));
+	log_search_add_record(records, slice_str("a line\t{\"n\":1}"));
+	assert_true(json_equal(records, wanted));
+	json_decref(records);
+	json_decref(wanted);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_search_finds_what_a_plain_scan_finds),
+		cmocka_unit_test(only_whole_record_lines_are_taken),
 	};
 
 	dice.state = getenv("SEED") ? strtoull(getenv("SEED"), NULL, 10) : default_seed();

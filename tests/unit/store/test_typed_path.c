@@ -103,29 +103,23 @@ static void an_election_is_logged_as_released_consoles_read_it(void **state)
 		"n2 leads shard-3 from term 4 on: n1 stepped down; no writes for 90 ms",
 		"shard-3 has a leader in term 4, 90 ms after losing n1",
 	};
-	struct election_line sent = {.group = 3,
-				     .term = 4,
-				     .from = "n1",
-				     .outage_ms = 90,
-				     .silent_s = 0.5},
-			     read;
+	struct node_event sent = {.group = 3, .term = 4, .member = "n1", .lasted_ms = 90}, read;
 	struct buf b;
 
 	(void)state;
 	buf_init(&b, 1000);
 	for (; sent.cause < ELECTION_CAUSES; sent.cause++) {
-		sent.has_outage = sent.cause != ELECTION_UNKNOWN;
+		bool has_outage = sent.cause != ELECTION_UNKNOWN;
 		buf_clear(&b);
-		event_line_print_election(&sent, "n2", &b);
+		event_line_print_election(&sent, "n2", 0.5, has_outage, &b);
 		assert_string_equal(buf_str(&b), lines[sent.cause]);
-		assert_true(event_line_read_election(lines[sent.cause], &read));
+		assert_true(event_line_read(S("event"), lines[sent.cause], &read));
+		assert_int_equal(read.kind, LOGGED_ELECTION);
 		assert_int_equal(read.cause, sent.cause);
 		assert_true(read.group == 3 && read.term == 4);
-		assert_int_equal(read.outage_ms, sent.has_outage ? 90 : 0);
-		assert_string_equal(read.from, sent.cause > ELECTION_REELECTED ? "n1" : "");
+		assert_int_equal(read.lasted_ms, has_outage ? 90 : 0);
+		assert_string_equal(read.member, sent.cause > ELECTION_REELECTED ? "n1" : "");
 	}
-	assert_false(
-		event_line_read_election("n2 leads meta no longer: it heard no majority", &read));
 	buf_done(&b);
 }
 
@@ -149,14 +143,17 @@ static void only_the_beginning_of_a_log_line_decides_its_event(void **state)
 		{"fault", "'a' healed the network to n2", LOGGED_FAULT_ENDED},
 		{"fault", "the network cut by 'a' to n2 has expired", LOGGED_FAULT_ENDED},
 		{"fault", "a slow disk ended: expired", LOGGED_FAULT_ENDED},
-		{"raft", "n1 starts", LOGGED_NONE},
-		{"event", "n2 is behind; it starts again", LOGGED_OTHER},
-		{"event", "the key of user 'a' is old; switch over to a new one", LOGGED_OTHER},
+		{"event", "n2 is behind; it starts again", LOGGED_NOTICE},
+		{"event", "the key of user 'a' is old; switch over to a new one", LOGGED_NOTICE},
 	};
+	struct node_event e;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
-		assert_int_equal(event_line_kind(S(lines[i].part), lines[i].text), lines[i].event);
+	for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+		assert_true(event_line_read(S(lines[i].part), lines[i].text, &e));
+		assert_int_equal(e.kind, lines[i].event);
+	}
+	assert_false(event_line_read(S("raft"), "n1 starts", &e));
 }
 
 int main(void)

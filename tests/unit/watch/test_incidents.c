@@ -24,8 +24,20 @@
 
 struct line {
 	unsigned second, node;
-	const char *text;
+	const char *text; /* a record may follow a tab, with ' for " */
 };
+
+static json_t *parse(const char *text)
+{
+	char json[256];
+
+	snprintf(json, sizeof json, "%s", text);
+	for (char *c = json; (c = strchr(c, '\''));)
+		*c = '"';
+	json_t *parsed = json_loads(json, 0, NULL);
+	assert_non_null(parsed);
+	return parsed;
+}
 
 static void take_line(struct model *m, const struct line *l)
 {
@@ -33,7 +45,9 @@ static void take_line(struct model *m, const struct line *l)
 	char time[CLOCK_TEXT_BYTES];
 
 	clock_format(FROM_US + l->second * 1000000ull, time);
-	news.of = json_pack("{s:s++}", "line", time, " ", l->text);
+	size_t n = strcspn(l->text, "\t");
+	news.of = json_pack("{s:s++%,s:o*}", "line", time, " ", l->text, n, "event",
+			    l->text[n] ? parse(l->text + n) : NULL);
 	model_take(m, &news);
 	news_done(&news);
 }
@@ -75,17 +89,90 @@ static void liveness_lines_are_read_as_written(void **state)
 {
 	(void)state;
 	for (enum liveness p = 0; p < LIVENESS_KINDS; p++) {
-		struct liveness_line written = {"db-1", p, 86400100, p % 2}, read;
+		struct node_event written = {.member = "db-1",
+					     .liveness = p,
+					     .lasted_ms = 86400100,
+					     .in_minority = p % 2},
+				  read;
 		struct buf b;
 		buf_init(&b, 512);
 		event_line_print_liveness(&written, &b);
-		assert_true(event_line_read_liveness(buf_str(&b), &read));
+		assert_true(event_line_read(slice_str("event"), buf_str(&b), &read));
+		assert_int_equal(read.kind, LOGGED_LIVENESS);
 		assert_string_equal(read.member, written.member);
 		assert_int_equal(read.liveness, p);
-		assert_int_equal(read.absent_ms, written.absent_ms);
+		assert_int_equal(read.lasted_ms, written.lasted_ms);
 		assert_int_equal(read.in_minority, written.in_minority);
 		buf_done(&b);
 	}
+}
+
+static void records_have_the_documented_format(void **state)
+{
+	static const struct {
+		struct node_event event;
+		const char *json;
+	} records[] = {
+		{{.kind = LOGGED_TRANSFER}, "{'kind':'transfer'}"},
+		{{.kind = LOGGED_RESOLVED, .topic = "disk_full"},
+		 "{'kind':'resolved','topic':'disk_full'}"},
+		{{.kind = LOGGED_ELECTION,
+		  .cause = ELECTION_LONG_WAIT,
+		  .member = "n1",
+		  .lasted_ms = 90,
+		  .group = 3,
+		  .term = 4},
+		 "{'kind':'election','cause':'long_wait','member':'n1','lasted_ms':90,'group':3,'"
+		 "term':4}"},
+		{{.kind = LOGGED_LIVENESS,
+		  .liveness = LIVENESS_NEVER_HEARD,
+		  .member = "n2",
+		  .lasted_ms = 2001,
+		  .in_minority = true},
+		 "{'kind':'liveness','state':'never_heard','member':'n2','lasted_ms':2001,'in_"
+		 "minority':true}"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof records / sizeof *records; i++) {
+		json_t *wanted = parse(records[i].json),
+		       *written = node_event_json(&records[i].event);
+		struct node_event read;
+		assert_true(json_equal(written, wanted));
+		assert_true(node_event_read(wanted, &read));
+		json_t *again = node_event_json(&read);
+		assert_true(json_equal(again, wanted));
+		json_decref(again);
+		json_decref(written);
+		json_decref(wanted);
+	}
+}
+
+static void the_record_counts_whatever_its_line_says(void **state)
+{
+	CHECK(NULL,
+	      "0-2 2026-01-31 09:01:39, for 10m00s: n3 was down for 10m00s (its process has "
+	      "ended). A change of leader stopped writes for 160 ms.\n",
+	      {100, 1,
+	       WARN "a\t{'kind':'election','cause':'killed','member':'n3','lasted_ms':160,'group':"
+		    "0,'term':2}"},
+	      {102, 1,
+	       BACK("n2", "9") "\t{'kind':'liveness','state':'process_ended','member':'n3','lasted_"
+			       "ms':2000,'later':1}"},
+	      {700, 3, INFO "b\t{'kind':'start'}"});
+	CHECK(NULL, "0-2 2026-01-31 09:01:40, for 10m00s: n1: syncs are slow." SAME_LEADER,
+	      {100, 1, WARN "syncs are slow\t{'kind':'notice','topic':'a'}"},
+	      {200, 1, INFO "no longer: syncs are slow\t{'kind':'resolved','topic':'b'}"},
+	      {700, 1, INFO "all is well\t{'kind':'resolved','topic':'a'}"});
+}
+
+static void a_line_is_read_if_its_record_is_too_new(void **state)
+{
+	CHECK(NULL,
+	      "0-1 2026-01-31 09:01:40, for 3.0 s: n3 was down for 3.0 s (its process has "
+	      "ended)." SAME_LEADER,
+	      {102, 1, DOWN("n3") "\t{'kind':'liveness','state':'later','member':'n2'}"},
+	      {103, 1, BACK("n3", "3") "\t{'kind':'later'}"});
 }
 
 static void routine_is_no_incident(void **state)
@@ -191,6 +278,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(liveness_lines_are_read_as_written),
+		cmocka_unit_test(records_have_the_documented_format),
+		cmocka_unit_test(the_record_counts_whatever_its_line_says),
+		cmocka_unit_test(a_line_is_read_if_its_record_is_too_new),
 		cmocka_unit_test(routine_is_no_incident),
 		cmocka_unit_test(a_death_its_failover_and_the_return_are_one_incident),
 		cmocka_unit_test(a_quiet_minute_separates_incidents),
