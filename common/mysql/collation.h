@@ -20,6 +20,28 @@
  * they are compared by a substitute, as the keys of tables from earlier releases need. */
 #define COLLATION_TAILORED 0x4000
 
+/* The rules from which a collation is derived, as far as any code depends on them. */
+enum collation_family {
+	FAMILY_OTHER,
+	FAMILY_GENERAL,
+	FAMILY_SWEDISH, /* only latin1's */
+	FAMILY_TURKISH,
+	FAMILY_CROATIAN,
+	FAMILY_UNICODE, /* the root order of Unicode 4.0 or 5.2 */
+	FAMILY_900,	/* Unicode 9.0, in any language; only MySQL 8 has these */
+	FAMILY_1400,	/* Unicode 14.0; only MariaDB has these */
+};
+
+/* Which differences count. They are named after MySQL's suffixes. */
+enum collation_strength {
+	STRENGTH_CI, /* not case; the name leaves accents open */
+	STRENGTH_AI_CI,
+	STRENGTH_AS_CI,
+	STRENGTH_CS,
+	STRENGTH_BIN,
+	STRENGTH_BYTES, /* COLLATION_BINARY */
+};
+
 struct my_collation {
 	uint16_t id;
 	const char *name, *charset;
@@ -27,6 +49,9 @@ struct my_collation {
 	bool is_default;   /* of its character set */
 	bool folds;	   /* texts are equal regardless of case and accents */
 	bool pads;	   /* … and of blanks at their end */
+	enum collation_family family;
+	enum collation_strength strength;
+	enum weights weights; /* without COLLATION_TAILORED; WEIGHTS_NONE: it needs a substitute */
 };
 
 /* Names of columns, keys and collations match regardless of the case of ASCII's letters. */
@@ -37,6 +62,8 @@ const struct my_collation *collation_named(struct slice name);
 const struct my_collation *collation_of(uint16_t id);
 /* The default one of a character set, or with `binary` its _bin. NULL: there is no such set. */
 const struct my_collation *collation_of_charset(struct slice charset, bool binary);
+/* Is its character set an encoding of Unicode? */
+bool collation_is_unicode(const struct my_collation *c);
 /* The id with COLLATION_TAILORED, if there are such weights. */
 uint16_t collation_tailor(uint16_t id);
 /* Is its name unknown to release 0.3.0? */

@@ -250,7 +250,7 @@ static void describe_as_mysql(const struct rows *r, const struct plan_column *c,
 
 	if (my_type_text(c->type) && !c->original.n)
 		p->decimals = MY_SCALE_NONE;
-	if (my_type_text(c->type) && collation && slice_ends(slice_str(collation->name), "_bin"))
+	if (my_type_text(c->type) && collation && collation->strength == STRENGTH_BIN)
 		p->flags |= COLUMN_BINARY;
 	if (c->type.base == MY_JSON && c->original.n && !r->charsets.results) {
 		p->flags |= COLUMN_BLOB;

@@ -126,7 +126,7 @@ static unsigned rank(struct typed t)
 
 	if (!c || c->id == COLLATION_BINARY || (t.type.legacy && !c->folds))
 		return UINT8_MAX;
-	return 4u * c->bytes_max + 2u * (strstr(c->name, "_bin") != NULL) +
+	return 4u * c->bytes_max + 2u * (c->strength == STRENGTH_BIN) +
 	       (t.type.collation >= COLLATION_TAILORED);
 }
 
@@ -256,11 +256,11 @@ void collate_mix(struct emit *m, struct typed a, struct typed b, const char *ope
 
 	if (!typed_is_text(a) || !typed_is_text(b) || a.coercion != b.coercion || a.coercion > 2 ||
 	    !x || !y || x == y || strcmp(x->charset, y->charset) != 0 ||
-	    (a.coercion && (strstr(x->name, "_bin") || strstr(y->name, "_bin"))))
+	    (a.coercion && (x->strength == STRENGTH_BIN || y->strength == STRENGTH_BIN)))
 		return;
 	/* In MySQL 8, which alone has these, CONVERT(x USING utf8mb4) has one of them, too. */
 	if (a.coercion && (!a.column || !b.column) &&
-	    (strstr(x->name, "_0900_") || strstr(y->name, "_0900_")))
+	    (x->family == FAMILY_900 || y->family == FAMILY_900))
 		return;
 	const char *how = a.coercion ? "IMPLICIT" : "EXPLICIT";
 	emit_fail(m, 1267, "HY000",
@@ -434,7 +434,7 @@ static bool has_turkish_case(struct typed t)
 	const struct my_collation *c =
 		t.type.collation & COLLATION_TAILORED ? collation_of(t.type.collation) : NULL;
 
-	return c && typed_is_text(t) && strstr(c->name, "_turkish_");
+	return c && typed_is_text(t) && c->family == FAMILY_TURKISH;
 }
 
 enum weights collate_call(struct emit *m, const struct ast *call, struct operands arguments,

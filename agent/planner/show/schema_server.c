@@ -109,12 +109,11 @@ void schema_character_sets(struct schema_rows *r)
 }
 
 /* How much larger a text's sort key may be. */
-static unsigned sort_length(const struct my_collation *c)
+static unsigned sort_length(const struct schema_rows *r, const struct my_collation *c)
 {
-	bool simple = strstr(c->name, "_bin") || strstr(c->name, "_general_") ||
-		      !(strncmp(c->charset, "utf", 3) == 0 || strcmp(c->charset, "ucs2") == 0);
-
-	return simple ? 1 : 8;
+	if (c->strength == STRENGTH_BIN || c->family == FAMILY_GENERAL || !collation_is_unicode(c))
+		return 1;
+	return c->family == FAMILY_900 && schema_is_compat(r->m) ? 0 : 8;
 }
 
 static const char *default_mark(const struct schema_rows *r, const struct my_collation *c)
@@ -134,9 +133,7 @@ void schema_collations(struct schema_rows *r)
 		schema_number(r, c->id);
 		schema_word(r, default_mark(r, c));
 		schema_word(r, "Yes");
-		schema_number(r, schema_is_compat(r->m) && strstr(c->name, "_0900_a")
-					 ? 0
-					 : sort_length(c));
+		schema_number(r, sort_length(r, c));
 		schema_word(r, c->pads ? "PAD SPACE" : "NO PAD");
 	}
 }

@@ -79,11 +79,61 @@ static void collations_have_names_and_numbers(void **state)
 	assert_null(collation_of(0));
 }
 
+static bool ends(const struct my_collation *c, const char *suffix)
+{
+	return slice_ends(slice_str(c->name), suffix);
+}
+
+static void properties_of_collations_agree_with_their_names(void **state)
+{
+	static const char *const families[] = {
+		[FAMILY_GENERAL] = "_general_", [FAMILY_SWEDISH] = "latin1_swedish_",
+		[FAMILY_TURKISH] = "_turkish_", [FAMILY_CROATIAN] = "_croatian_ci",
+		[FAMILY_UNICODE] = "_unicode_", [FAMILY_900] = "_0900_",
+		[FAMILY_1400] = "_uca1400_",
+	};
+	const struct my_collation *c;
+	(void)state;
+
+	for (size_t i = 0; (c = collation_at(i)); i++) {
+		for (unsigned f = FAMILY_GENERAL; f < sizeof families / sizeof families[0]; f++)
+			assert_int_equal(c->family == f, strstr(c->name, families[f]) != NULL);
+		assert_int_equal(c->strength == STRENGTH_AI_CI, ends(c, "_ai_ci"));
+		assert_int_equal(c->strength == STRENGTH_AS_CI, ends(c, "_as_ci"));
+		assert_int_equal(c->strength == STRENGTH_CS, ends(c, "_cs") || ends(c, "_cs_ks"));
+		assert_int_equal(c->strength == STRENGTH_BIN, ends(c, "_bin"));
+		assert_int_equal(c->folds, ends(c, "_ci") || ends(c, "_w2"));
+	}
+}
+
+static void a_no_pad_collation_is_based_on_the_one_that_pads(void **state)
+{
+	const struct my_collation *c;
+	char name[64];
+	(void)state;
+
+	for (size_t i = 0; (c = collation_at(i)); i++) {
+		const char *nopad = strstr(c->name, "_nopad");
+		if (!nopad)
+			continue;
+		snprintf(name, sizeof name, "%.*s%s", (int)(nopad - c->name), c->name,
+			 nopad + strlen("_nopad"));
+		const struct my_collation *padded = collation_named(slice_str(name));
+		if (collation_tailor(padded->id) != padded->id)
+			assert_int_equal(collation_weights(collation_tailor(c->id)) | WEIGHTS_PAD,
+					 collation_weights(collation_tailor(padded->id)));
+		if (c->family != FAMILY_1400 && strcmp(name, "utf8mb4_bin") != 0)
+			assert_ptr_equal(collation_for_mysql(c), padded);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(two_types_have_one_in_common),
 		cmocka_unit_test(collations_have_names_and_numbers),
+		cmocka_unit_test(properties_of_collations_agree_with_their_names),
+		cmocka_unit_test(a_no_pad_collation_is_based_on_the_one_that_pads),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -79,7 +79,7 @@ static enum weights word_weights(uint16_t collation, enum fulltext_mode mode)
 	const struct my_collation *c = collation_of(collation);
 	char name[64];
 
-	if (!c || mode == FULLTEXT_MYISAM || !strstr(c->name, "_cs"))
+	if (!c || mode == FULLTEXT_MYISAM || c->strength != STRENGTH_CS)
 		return weights;
 	snprintf(name, sizeof name, "%.*si", (int)strlen(c->name) - 1, c->name);
 	c = collation_named(slice_str(name));
