@@ -138,7 +138,6 @@ void executor_lose_leadership(struct executor *s)
 	s->taken_back = s->proposing != NULL;
 	store_ranges_forget(s->store);
 	for (struct job *job; (job = job_list_take(&s->reserving));) {
-		job->request.awaits_range = false;
 		if (job->request.status == ERR_BUSY)
 			job_list_add(&s->locked, job);
 		else

@@ -156,7 +156,7 @@ struct executor {
 	struct executor_large large;
 	bool undecided; /* the next entry to apply is (agent/wal/decided.h) */
 	struct executor_turn turn;
-	struct job_list reserving; /* store_request.awaits_range */
+	struct job_list reserving; /* those with AWAITS_RANGES */
 	struct job_list locked;	   /* wait for rows that open transactions have changed */
 	uint64_t ended;		   /* number of ended transactions when these were last tried */
 	struct job_list waiting;   /* wait for their index */

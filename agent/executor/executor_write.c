@@ -381,24 +381,24 @@ static void execute(struct executor *s, struct job_list *jobs)
 	struct job_list later;
 	job_list_init(&later);
 	for (size_t i = 0; i < n; i++) {
-		s->want_flush |= list[i]->request.needs_flush;
-		if (list[i]->request.awaits_space)
+		const struct store_request *r = &list[i]->request;
+		s->want_flush |= r->awaits == AWAITS_FLUSH || r->awaits == AWAITS_SPACE;
+		if (r->awaits == AWAITS_SPACE)
 			s->space_wait_us = clock_mono_us() + BUDGET_WAIT_MS * 1000;
-		list[i]->request.awaits_space = false;
 		/* It leaves the executor, and others must not queue behind it meanwhile. */
-		if (list[i]->request.change == CHANGE_TO_PREPARE)
+		if (r->awaits == AWAITS_PREPARATION)
 			store_wait_end(s->store, &list[i]->request);
-		if (list[i]->request.awaits_range)
+		if (r->awaits == AWAITS_RANGES)
 			job_list_add(&s->reserving, list[i]);
-		else if (list[i]->request.too_slow)
+		else if (r->too_slow)
 			read_elsewhere(s, list[i]);
-		else if (list[i]->request.change == CHANGE_TO_PREPARE)
+		else if (r->awaits == AWAITS_PREPARATION)
 			list[i]->ports->prepare(list[i]);
-		else if (list[i]->request.status == ERR_BUSY)
-			job_list_add(&later, list[i]); /* the entry is full */
-		else if (list[i]->request.status == ERR_LOCKED)
+		else if (r->status == ERR_BUSY)
+			job_list_add(&later, list[i]);
+		else if (r->status == ERR_LOCKED)
 			executor_wait_unlocked(s, list[i]);
-		else if (list[i]->request.wrote)
+		else if (r->wrote)
 			job_list_add(&b->writes, list[i]);
 		else
 			settle_other(s, list[i], wrote ? b : NULL);
@@ -421,7 +421,6 @@ static void take_reserving(struct executor *s, uint64_t ns, struct job_list *ret
 		next = job_of_mail(job->mail.next);
 		if (job->ns != ns)
 			continue;
-		job->request.awaits_range = false;
 		job_list_remove(&s->reserving, job);
 		job_list_add(ret_jobs, job);
 	}

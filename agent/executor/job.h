@@ -52,7 +52,7 @@ struct job_ports {
 	void (*fail_not_leader)(struct job *take_job);
 	void (*ready)(struct job *take_job);   /* the index it waited for is applied */
 	void (*read)(struct job *take_job);    /* it needs a reader */
-	void (*prepare)(struct job *take_job); /* it has CHANGE_TO_PREPARE */
+	void (*prepare)(struct job *take_job); /* it has AWAITS_PREPARATION */
 };
 
 struct job {

@@ -233,7 +233,8 @@ static int keep_request(struct batch *b, struct run *run, struct err *e)
 
 	if (run->online && run->online->draft) {
 		online_used(ns, run->online->draft);
-		b->closed = run->r->needs_flush = true;
+		b->closed = true;
+		run->r->awaits = AWAITS_FLUSH;
 	}
 	if (!code && run->began && !run->files && !run->merges && !run->r->wrote)
 		retry_remember_unchanged(&ns->unchanged, run->r);
@@ -300,7 +301,8 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 	r->wrote = false;
 	r->duplicate_of = 0;
 	r->results_n = 0;
-	r->settled = r->changed = r->needs_flush = false;
+	r->settled = r->changed = false;
+	r->awaits = AWAITS_NOTHING;
 	bool fences = r->sql->flags & SQL_FENCE;
 	if (!fences && retry_respond(ns, r))
 		return 0;
@@ -390,10 +392,8 @@ static int execute_ranges(struct batch *b, struct err *e)
 static int await_ranges(struct store_request *const *requests, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		struct store_request *r = requests[i];
-		r->status = err_set(&r->err, ERR_BUSY, "deferred until the counters are raised");
-		r->awaits_range = true;
-		r->wrote = false;
+		request_defer(requests[i], AWAITS_RANGES, "deferred until the counters are raised");
+		requests[i]->wrote = false;
 	}
 	return 0;
 }

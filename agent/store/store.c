@@ -202,6 +202,8 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 	e = e ? e : &local;
 	bool unproposed = s->unproposed != NULL;
 	INVARIANT(!s->unfinished);
+	for (size_t i = 0; i < n; i++)
+		requests[i]->awaits = AWAITS_NOTHING;
 	if (group_meta_is_dropped(&s->meta, id))
 		return err_set(e, ERR_NOT_FOUND, "namespace %llu was dropped",
 			       (unsigned long long)id);

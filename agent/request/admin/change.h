@@ -21,7 +21,7 @@
 
 #include <jansson.h>
 
-/* For a request with CHANGE_TO_PREPARE. */
+/* For a request with AWAITS_PREPARATION. */
 void change_prepare(struct job *take_job);
 /* RPC_PREPARE. The response is u8 is working, u8 is behind, and a message if a limit, such as the
  * disk's size, has made the preparation fail. */

@@ -11,10 +11,20 @@
 /* How far a schema change of a large table, or VACUUM, has got (online/request.h). */
 enum store_change {
 	CHANGE_UNDECIDED,
-	CHANGE_TO_PREPARE, /* out, with ERR_BUSY: have `script` prepared, then set one of the others
-			    */
 	CHANGE_PREPARED,
 	CHANGE_ON_WRITER, /* it cannot be prepared */
+};
+
+/* What the caller must do for a request after store_execute(). With ERR_BUSY the request was
+ * deferred for this reason, and is to be tried again afterwards. Otherwise it has its outcome. */
+enum store_awaits {
+	AWAITS_NOTHING, /* a deferred one needs only the next batch, as when the entry is full */
+	AWAITS_FLUSH,	/* call store_flush() before the next batch */
+	AWAITS_SPACE,	/* the same, and wait BUDGET_WAIT_MS (run/budget.h) */
+	/* Keep it until store_execute() has been called for its namespace without requests
+	 * (transaction/ranges.h). If it was not deferred, answer it with the newest entry. */
+	AWAITS_RANGES,
+	AWAITS_PREPARATION, /* have `script` prepared, then set `change` */
 };
 
 /* One request of a batch, in and out. */
@@ -42,10 +52,10 @@ struct store_request {
 	permission_lookup *lookup;
 	void *users;
 	/* Out: 0, with `results_n` results (common/proto/sql.h) in `results`, or the error.
-	 * ERR_BUSY: the request did not fit into this entry after the others; put it into the next
-	 * batch. ERR_LOCKED: an open transaction holds rows that it would change (transaction.h);
-	 * try again later. */
+	 * ERR_BUSY: it was deferred; see `awaits`. ERR_LOCKED: an open transaction holds rows that
+	 * it would change (transaction.h); try again later. */
 	int status;
+	enum store_awaits awaits;
 	struct err err;
 	uint32_t statement; /* of the error, from 0 */
 	int32_t offset;	    /* of the error in that statement's text, -1 unknown */
@@ -60,18 +70,12 @@ struct store_request {
 	uint64_t duplicate_of;
 	/* Out, steps of a transaction: the answer contains only committed data; send it at once. */
 	bool settled;
-	bool early;   /* … with index 0 (transaction/early.h) */
-	bool changed; /* … and the transaction has changed rows: COMMIT makes an entry */
-	/* Out: keep it until store_execute() has been called for its namespace without requests
-	 * (transaction/ranges.h). Then answer it with the newest entry or, after ERR_BUSY, try it
-	 * again. The caller resets this. */
-	bool awaits_range;
+	bool early;	/* … with index 0 (transaction/early.h) */
+	bool changed;	/* … and the transaction has changed rows: COMMIT makes an entry */
 	struct buf ids; /* out: transaction/generated.h; zeros at first; the caller frees it */
 	/* How long it took to apply a large transaction's writes again; 0: that was not needed. */
 	uint64_t resumed_us;
-	bool needs_flush; /* with ERR_BUSY: call store_flush() before the next try */
-	/* run/budget.h. The caller resets the first, which comes with ERR_BUSY. */
-	bool awaits_space, lacks_space;
+	bool lacks_space; /* these two: run/budget.h */
 	unsigned space_waits;
 	/* Out: the request takes too long to let others wait. If `aside` is set, call
 	 * store_aside_run(), else store_transaction_read(). If it shared a read transaction with
@@ -86,6 +90,13 @@ struct store_request {
 	enum store_change change;
 	struct buf script; /* zeros at first; the caller frees it */
 };
+
+/* Returns ERR_BUSY, which is also the request's status then. */
+static inline int request_defer(struct store_request *r, enum store_awaits awaits, const char *why)
+{
+	r->awaits = awaits;
+	return r->status = err_set(&r->err, ERR_BUSY, "%s", why);
+}
 
 static inline void request_clear_results(struct store_request *r)
 {

@@ -285,7 +285,7 @@ static int merge_all(struct merging *g, struct rd queue, struct err *e)
 	while (!code && (!g->any || clock_mono_us() <= until_us));
 	ns->capture.len_max = len_max;
 	g->m.run->last_rowid = (int64_t)((g->position - first) << MERGE_COUNT_BITS | g->listed);
-	g->m.run->r->needs_flush = g->m.run->defines;
+	g->m.run->r->awaits = g->m.run->defines ? AWAITS_FLUSH : AWAITS_NOTHING;
 	return code < 0 ? code : 0;
 }
 

@@ -166,14 +166,14 @@ int budget_admit(struct run *run, struct err *e)
 	}
 	/* The cost includes that of the other writes since the last flush. */
 	if (ns->changed) {
-		r->needs_flush = true;
+		r->awaits = AWAITS_FLUSH;
 		return err_set(e, ERR_BUSY, "deferred until its need of disk space is known");
 	}
 	/* Each try executes the write again. */
 	unsigned waits = cost.bytes < b->scarce_bytes ? BUDGET_WAITS_MAX : 1;
 	if (!grows && (b->scarce || usable < b->scarce_bytes) && r->space_waits < waits) {
 		r->space_waits++;
-		r->needs_flush = r->awaits_space = true;
+		r->awaits = AWAITS_SPACE;
 		return err_set(e, ERR_BUSY, "deferred until disk space has been returned");
 	}
 	r->lacks_space = true;

@@ -26,8 +26,7 @@
 #define BUDGET_WAIT_MS 500
 
 /* Call it when the request's records are complete. After an error, undo the request.
- * ERR_DISK_FULL: it is refused. ERR_BUSY: try again after a flush, and with the request's
- * `awaits_space` after BUDGET_WAIT_MS. */
+ * ERR_DISK_FULL: it is refused. ERR_BUSY: it is deferred, with AWAITS_FLUSH or AWAITS_SPACE. */
 int budget_admit(struct run *run, struct err *e);
 
 /* The same for a step of a transaction, which is never deferred. */

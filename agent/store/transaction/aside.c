@@ -73,9 +73,8 @@ bool aside_is_back(const struct store_request *r)
 /* Puts the request at the front of the queue again, to run after a flush. */
 static void try_later(struct store_request *r)
 {
-	r->status = err_set(&r->err, ERR_BUSY, "slow statement; deferred to the next batch");
+	request_defer(r, AWAITS_FLUSH, "slow statement; deferred to the next batch");
 	r->results_n = 0;
-	r->needs_flush = true;
 }
 
 void aside_want(struct store_request *r, bool first)
@@ -251,7 +250,7 @@ int aside_begin(struct namespace *ns, struct store_request *const *requests, siz
 		/* A step may already have been told that its transaction has ended. */
 		if (!aside_is_wanted(r) || (store_is_step(r->sql) && r->status < 0))
 			continue;
-		r->wrote = r->settled = r->changed = r->needs_flush = r->too_slow = false;
+		r->wrote = r->settled = r->changed = r->too_slow = false;
 		r->duplicate_of = 0;
 		r->status = 0;
 		if (aside_is_doing(ns, r))

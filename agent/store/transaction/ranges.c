@@ -285,7 +285,8 @@ int ranges_cover(struct transaction *t, struct store_request *r, struct err *e)
 		if (span.last <= range->safe)
 			continue;
 		r->settled = r->early = false;
-		r->awaits_range |= !range->stamp;
+		if (!range->stamp)
+			r->awaits = AWAITS_RANGES;
 	}
 	return 0;
 }

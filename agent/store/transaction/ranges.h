@@ -41,7 +41,7 @@ void store_ranges_forget(struct store *s);
 int ranges_load(struct namespace *ns, bool *ret_inherited, struct err *e);
 /* Appends an entry with all that is to be logged, if anything, and applies it. */
 int ranges_log(struct namespace *ns, uint64_t now_us, struct buf *payload, struct err *e);
-/* Call last for a successful step. It may clear r->settled and r->early, and set r->awaits_range.
+/* Call last for a successful step. It may clear r->settled and r->early, and set AWAITS_RANGES.
  * After ERR_NOMEM the transaction must end. */
 int ranges_cover(struct transaction *t, struct store_request *r, struct err *e);
 /* Before a statement that inserts: skips the numbers of transactions that were rolled back, also

@@ -32,7 +32,7 @@
 static void reset(struct store_request *r)
 {
 	r->status = 0;
-	r->wrote = r->settled = r->changed = r->needs_flush = r->too_slow = r->early = false;
+	r->wrote = r->settled = r->changed = r->too_slow = r->early = false;
 	r->duplicate_of = r->resumed_us = 0;
 	r->results_n = 0;
 	r->statement = 0;
@@ -150,7 +150,7 @@ static void read_one(struct store_request *r, struct transaction *t)
 	if (code) {
 		r->err = e;
 		r->status = code;
-		r->needs_flush = code == ERR_BUSY;
+		r->awaits = code == ERR_BUSY ? AWAITS_FLUSH : AWAITS_NOTHING;
 		r->settled = code == ERR_CONFLICT;
 		if (r->settled)
 			steps_fail(t, r);

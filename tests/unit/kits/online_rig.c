@@ -106,7 +106,7 @@ void online_rig_prepare(struct rig *g, struct store *s, const char *text,
 			void (*between)(struct rig *g))
 {
 	assert_int_equal(rig_run(g, text), ERR_BUSY);
-	assert_int_equal(g->request.change, CHANGE_TO_PREPARE);
+	assert_int_equal(g->request.awaits, AWAITS_PREPARATION);
 	/* The writes in between use the same request. */
 	g->request.change = CHANGE_ON_WRITER;
 	for (unsigned polls = 0; ask(g, s, polls ? ONLINE_CONTINUE : ONLINE_START) != ONLINE_READY;

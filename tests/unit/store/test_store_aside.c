@@ -95,7 +95,7 @@ static int turn(struct write *w)
 	r->sql = &w->sql;
 	g->request = mine;
 	g->sql = sql;
-	if (r->needs_flush)
+	if (r->awaits == AWAITS_FLUSH)
 		assert_int_equal(store_flush(g->leader, 0, &e), 0);
 	return status;
 }

@@ -411,7 +411,6 @@ static void vacuum(void)
 	struct online_progress p;
 
 	assert_int_equal(rig_run(&f.g, "VACUUM"), ERR_BUSY);
-	f.g.request.change = CHANGE_UNDECIDED;
 	store_online_ask(f.s, RIG_NS, buf_slice(&f.g.request.script), ONLINE_START, 0, &p);
 	while (p.state != ONLINE_READY && p.state != ONLINE_FAILED && !status().stopped) {
 		REQUIRE(p.state != ONLINE_ABSENT, "VACUUM has vanished");
@@ -687,7 +686,6 @@ static void a_vacuum_that_is_requested_during_a_repair_ends(void **state)
 
 	(void)state;
 	assert_int_equal(rig_run(&f.g, "VACUUM"), ERR_BUSY);
-	f.g.request.change = CHANGE_UNDECIDED;
 	buf_init(&script, f.g.request.script.len);
 	buf_append(&script, f.g.request.script.data, f.g.request.script.len);
 	polls = true;
@@ -727,7 +725,6 @@ static void a_change_that_begins_during_a_replacement_is_discarded(void **state)
 {
 	(void)state;
 	assert_int_equal(rig_run(&f.g, "CREATE INDEX by_v ON t(v)"), ERR_BUSY);
-	f.g.request.change = CHANGE_UNDECIDED;
 	online_rig_on_replaced = start_change;
 	online_rig_replace(&f.g, f.g.follower, f.g.leader, NULL, NULL);
 	assert_null(online_rig_on_replaced);

@@ -62,8 +62,7 @@ static int execute(struct rig *g, struct sql_request head, const char *text)
 
 	g->sql = head;
 	rig_prepare(g, (const char *[]){text, NULL});
-	while (rig_execute(g), r->awaits_range) {
-		r->awaits_range = false;
+	while (rig_execute(g), r->awaits == AWAITS_RANGES) {
 		assert_true(r->status == ERR_BUSY || !(r->settled || r->early));
 		waits += r->status == 0;
 		log_ranges(g);
@@ -236,7 +235,6 @@ static void a_lost_entry_is_made_again(void **state)
 	g->sql = (struct sql_request){
 		.flags = IN_TRANSACTION, .client = 1, .transaction = 1, .step = SQL_STEP_FIRST};
 	rig_must(g, "INSERT INTO t(u) VALUES(1)");
-	g->request.awaits_range = false;
 	buf_init(&payload, 1000);
 	assert_int_equal(store_execute(g->leader, g->ns, NULL, 0, g->now_us, &payload, &e), 0);
 	buf_done(&payload);

@@ -234,7 +234,7 @@ static int send(uint64_t client, uint64_t transaction, enum sql_step step, const
 	rig_prepare(&g, texts);
 	last_sql = text;
 	while ((status = rig_execute(&g)) == ERR_BUSY || g.request.too_slow) {
-		if (g.request.needs_flush)
+		if (g.request.awaits == AWAITS_FLUSH)
 			assert_int_equal(store_flush(g.leader, 0, &e), 0);
 		if (g.request.too_slow && !g.request.aside)
 			break; /* a query, whose result does not matter */
