@@ -564,7 +564,7 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,SHELLCHECK)
 	$(Q)echo $(sort $(filter-out $(UNCHANGED),$(SHELL_SCRIPTS))) | xargs -r shellcheck -x
 	$(call say,PERLCRITIC)
-	$(Q)perlcritic --quiet scripts/check scripts/check_modules scripts/lint_e2e scripts/long scripts/manual tests/runner
+	$(Q)perlcritic --quiet scripts/check scripts/check_modules scripts/check_saved scripts/lint_e2e scripts/long scripts/manual tests/runner
 	$(call say,FLAKE8)
 	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py tests/*/*/*/*.py)
 	$(call say,GOFMT)
@@ -578,6 +578,7 @@ lint-rest: all build/lint/package-lock.json
 	$(Q)mandoc -Tlint -Wwarning man/*.[1-8]
 	$(Q)scripts/check_arrows
 	$(Q)scripts/check_modules
+	$(Q)scripts/check_saved
 	$(Q)scripts/lint_e2e
 	$(Q)for p in tests/mutants/*.patch; do patch --dry-run -F1 -sfp1 <$$p || { echo "$$p does not fit its file any more" >&2; exit 1; }; done
 	$(Q)B=$(B) scripts/check_docs

@@ -44,44 +44,39 @@ static void pass_on(struct mysql_session *s, uint64_t key, struct buf *last)
 	buf_trim(&v->value, KEEP_BYTES);
 }
 
-static void put_status(const struct mysql_session *s, struct buf *b)
+static void wire_warnings(struct buf *b, struct warnings w)
 {
-	const struct warnings *w = &s->warnings;
-	const uint8_t small[] = {s->multi_statements, s->read_only, (uint8_t)s->chosen,
-				 s->next_read_only, (uint8_t)s->next_level};
-
-	buf_append(b, small, sizeof small);
-	wire_str(b, s->database);
-	wire_varint(b, s->last_id);
-	wire_svarint(b, s->changes);
-	wire_svarint(b, s->found_rows);
-	wire_varint(b, s->prepared_ids);
-	wire_varint(b, w->n);
-	wire_varint(b, w->errors_n);
-	wire_str(b, w->error_state);
-	wire_bytes(b, buf_slice(&w->kept));
+	wire_varint(b, w.n);
+	wire_varint(b, w.errors_n);
+	wire_str(b, w.error_state);
+	wire_bytes(b, buf_slice(&w.kept));
 }
 
-static bool restore_status(struct mysql_session *s, struct rd *r)
+static void get_warnings(struct rd *r, struct warnings *w)
 {
-	struct warnings *w = &s->warnings;
-
-	s->multi_statements = rd_u8(r);
-	s->read_only = rd_u8(r);
-	s->chosen = rd_u8(r);
-	s->next_read_only = rd_u8(r);
-	s->next_level = rd_u8(r);
-	rd_text(r, s->database, sizeof s->database);
-	s->last_id = rd_varint(r);
-	s->changes = rd_svarint(r);
-	s->found_rows = rd_svarint(r);
-	s->prepared_ids = (uint32_t)rd_varint(r);
 	w->n = (uint32_t)rd_varint(r);
 	w->errors_n = (uint32_t)rd_varint(r);
 	rd_text(r, w->error_state, sizeof w->error_state);
 	struct slice kept = rd_bytes(r);
 	buf_append(&w->kept, kept.p, kept.n);
-	return rd_ok(r) && buf_ok(&w->kept);
+}
+
+#define PUT(type, name, encoding) wire_##encoding(&v->value, s->name);
+/* Release 0.4.0 sends no field after `warnings`. */
+#define GET(type, name, encoding)                                   \
+	if ((void *)&s->name <= (void *)&s->warnings || rd_left(r)) \
+		GET_##encoding(s->name);
+#define GET_u8(field) field = rd_u8(r)
+#define GET_varint(field) field = rd_varint(r)
+#define GET_svarint(field) field = rd_svarint(r)
+#define GET_str(field) rd_text(r, field, sizeof field)
+#define GET_warnings(field) get_warnings(r, &field)
+
+static bool restore_status(struct mysql_session *s, struct rd *r)
+{
+	s->multi_statements = rd_u8(r);
+	SESSION_STATUS(GET)
+	return rd_ok(r) && buf_ok(&s->warnings.kept);
 }
 
 static void put_type(struct my_type t, struct buf *b)
@@ -257,7 +252,8 @@ void saved_put_all(struct mysql_session *s)
 	struct saved *v = s->saved;
 
 	saved_put_record(s);
-	put_status(s, &v->value);
+	wire_u8(&v->value, s->multi_statements);
+	SESSION_STATUS(PUT)
 	pass_on(s, SAVED_STATUS, &v->status);
 	if (s->variables.changed) {
 		s->variables.changed = false;

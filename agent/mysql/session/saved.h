@@ -2,7 +2,7 @@
  * restore it. After each command, only the items that have changed are encoded.
  *
  * Nodes of different releases exchange them. A new field goes at the end of its item, where older
- * nodes ignore it.
+ * nodes ignore it. scripts/check_saved fails for a field of a session that has no stated fate.
  *
  * Threads: the one that owns the session.
  */

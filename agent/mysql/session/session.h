@@ -56,6 +56,21 @@ struct track {
 	uint8_t settings[SETTINGS_MAX / 8]; /* a bit for each, as setting_at counts them */
 };
 
+/* The fields that move to another node as SAVED_STATUS (saved.h), in their order there: type, name
+ * and encoding. Add new ones at the end. scripts/check_saved lists the other fields. */
+#define SESSION_STATUS(X)                                                            \
+	X(bool, read_only, u8)                                                       \
+	X(enum isolation, chosen, u8)	  /* the client's */                         \
+	X(bool, next_read_only, u8)	  /* SET TRANSACTION: for one transaction */ \
+	X(enum isolation, next_level, u8) /* 0: not set */                           \
+	X(char[SQL_NAMESPACE_MAX], database, str)                                    \
+	X(uint64_t, last_id, varint)                                                 \
+	X(int64_t, changes, svarint)                                                 \
+	X(int64_t, found_rows, svarint)                                              \
+	X(uint32_t, prepared_ids, varint)                                            \
+	X(struct warnings, warnings, warnings)
+#define SESSION_FIELD(type, name, encoding) __typeof__(type) name;
+
 struct mysql_session {
 	struct mysql_session *next, *previous;
 	struct shared *shared;
@@ -92,12 +107,10 @@ struct mysql_session {
 	/* session_change_user() clears everything from here on. */
 	char user[USER_MAX + 64]; /* "name@host" */
 	enum link_role role;
-	char database[SQL_NAMESPACE_MAX];
+	SESSION_STATUS(SESSION_FIELD)
 	struct variables variables;
-	uint64_t last_id;
-	int64_t changes, found_rows;
 	struct mysql_prepared *prepared;
-	uint32_t prepared_n, prepared_ids;
+	uint32_t prepared_n;
 	size_t prepared_bytes;
 	/* Identifies the session to the cluster, so that a repeated request is executed once. */
 	struct client_identity identity;
@@ -108,11 +121,7 @@ struct mysql_session {
 	enum { FAILED_NOT_ONLY, FAILED_ONLY, FAILED_RELEASING } failed;
 	bool has_work; /* it has written or locked */
 	enum loss loss;
-	bool read_only;
 	enum isolation level;	     /* the cluster's: ISOLATION_NATIVE below feature level 3 */
-	enum isolation chosen;	     /* the client's */
-	bool next_read_only;	     /* SET TRANSACTION: for one transaction */
-	enum isolation next_level;   /* 0: not set */
 	uint64_t transaction_number; /* identity.transaction when it began */
 	struct read_log read_log;
 	bool answered_early; /* true of its last step (agent/store/transaction/early.h) */
@@ -128,7 +137,6 @@ struct mysql_session {
 	struct atomic_call atomic;
 	struct locked locked; /* by LOCK TABLES */
 	struct read_lock read_lock;
-	struct warnings warnings;
 	struct track track;
 };
 
