@@ -17,9 +17,15 @@
 
 #define BEHIND_ROWS_MAX 5000 /* most rows the leader catches up on while holding the writer */
 
-static int set_busy(struct store_request *r, enum store_awaits awaits)
+static int defer(struct store_request *r, enum store_awaits awaits)
 {
 	return request_defer(r, awaits, "the schema change is deferred");
+}
+
+static int set_busy(struct store_request *r, enum store_change next)
+{
+	r->change = next;
+	return defer(r, AWAITS_NOTHING);
 }
 
 /* The traits of a definition (common/proto/descriptor.h) are believed only from the planner. */
@@ -74,7 +80,7 @@ static void admit_vacuum(struct namespace *ns, struct store_request *r)
 	clear_script(r);
 	wire_bytes(&r->script, slice_str(""));
 	wire_bytes(&r->script, slice_str(text));
-	set_busy(r, AWAITS_PREPARATION);
+	defer(r, AWAITS_PREPARATION);
 }
 
 /* The statements will run on an empty table, where this check would find nothing. */
@@ -110,7 +116,7 @@ int online_admit(struct namespace *ns, struct store_request *r, bool first, stru
 	if (!large) {
 		clear_script(r);
 		if (online_script_of(ns, store_online_request(r->sql), &r->script)) {
-			set_busy(r, AWAITS_PREPARATION);
+			defer(r, AWAITS_PREPARATION);
 			return 0;
 		}
 		code = swap_is_large(&ns->connection, o->table, ns->store->o.online_rows, &large,
@@ -123,17 +129,15 @@ int online_admit(struct namespace *ns, struct store_request *r, bool first, stru
 	if ((r->status = admit_rows(ns, r)))
 		return 0;
 	if (ns->speculative || !first) {
-		set_busy(r, AWAITS_FLUSH);
+		defer(r, AWAITS_FLUSH);
 		return 0;
 	}
 	code = namespace_flush(ns, e);
 	if (code || r->change != CHANGE_PREPARED)
 		return code;
 	code = online_take(ns, BEHIND_ROWS_MAX, &o->draft, e);
-	if (!code && !o->draft) {
-		r->change = CHANGE_UNDECIDED;
-		set_busy(r, AWAITS_NOTHING);
-	}
+	if (!code && !o->draft)
+		set_busy(r, CHANGE_UNDECIDED);
 	return code;
 }
 
@@ -172,9 +176,7 @@ static int end_trial(struct run *run)
 		    script_encode(&r->script, run->online->table, payload_of(run)) &&
 		    script_decode(&script, buf_slice(&r->script)) && script.builds;
 
-	if (!fits)
-		r->change = CHANGE_ON_WRITER;
-	return set_busy(r, fits ? AWAITS_PREPARATION : AWAITS_NOTHING);
+	return fits ? defer(r, AWAITS_PREPARATION) : set_busy(r, CHANGE_ON_WRITER);
 }
 
 static int send_sequence(struct run *run, const struct table_shape *table, struct err *e)
