@@ -7,6 +7,7 @@
 #include "agent/planner/routine/called.h"
 #include "common/crc32c.h"
 #include "common/mysql/temporary.h"
+#include "common/proto/own_tables.h"
 #include "common/sqlite/sql_reads.h"
 
 #include <string.h>
@@ -132,9 +133,9 @@ void authorize_require(const struct walk *w, const struct ast *x, uint32_t privi
 		return;
 	there.database = authorize_database(w, x);
 	/* The planner does not cover sqlite_schema, so the store checks such a statement. */
-	bool lists = (privileges == PRIVILEGE_SELECT || w->flags & PERMISSION_ANY) &&
-		     (is_virtual(there.database) ||
-		      (!w->stored && slice_begins_nocase(x->text, "sqlite_")));
+	bool lists =
+		(privileges == PRIVILEGE_SELECT || w->flags & PERMISSION_ANY) &&
+		(is_virtual(there.database) || (!w->stored && own_table_is(x->text, OWN_SQLITE)));
 	if (x->kind == AST_TABLE && privileges != PRIVILEGE_TEMPORARY &&
 	    (lists || temporary_is(x->text)))
 		w->a->exempt = true;

@@ -5,6 +5,7 @@
 #include "agent/planner/qualifier.h"
 #include "agent/planner/rules/rules.h"
 #include "common/allowance.h"
+#include "common/proto/own_tables.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -471,9 +472,8 @@ static bool is_of_sqlite(struct slice name)
 	for (size_t i = 0; i < sizeof modules / sizeof modules[0]; i++)
 		if (my_name_eq(name, slice_str(modules[i])))
 			return true;
-	return (name.n > 7 && strncasecmp((const char *)name.p, "sqlite_", 7) == 0) ||
-	       (name.n > 7 && strncasecmp((const char *)name.p, "pragma_", 7) == 0) ||
-	       (name.n > 7 && strncasecmp((const char *)name.p, "drover_", 7) == 0);
+	return name.n > 7 && (own_table_is(name, OWN_SQLITE | OWN_DROVER) ||
+			      slice_begins_nocase(name, "pragma_"));
 }
 
 /* The statement that reports the table as missing must run in the table's database. */

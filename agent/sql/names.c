@@ -1,6 +1,7 @@
 #include "agent/sql/names.h"
 
 #include "agent/sql/private.h"
+#include "common/proto/own_tables.h"
 #include "common/sql_token.h"
 
 #include <string.h>
@@ -130,7 +131,7 @@ static bool is_unqualified(const struct reading *r, struct token t)
 
 	if (r->trigger || r->on || token_is_word(r->by, "on") ||
 	    token_is_word(r->by, "references") || token_is_any(t, keywords) ||
-	    !token_name(t, false, name, sizeof name) || strncasecmp(name, "sqlite_", 7) == 0)
+	    !token_name(t, false, name, sizeof name) || own_table_is(slice_str(name), OWN_SQLITE))
 		return false;
 	if (token_is_char(token_peek(r->sql, r->at), '(') && !r->create &&
 	    !token_is_word(r->by, "into"))

@@ -2,6 +2,7 @@
 
 #include "agent/sql/own_names.h"
 #include "agent/sql/private.h"
+#include "common/proto/own_tables.h"
 #include "common/proto/user_shard.h"
 #include "common/sql_object.h"
 
@@ -218,7 +219,7 @@ static bool refuses_table(void *ctx, struct slice table)
 		      token_is_word(word, "sqlite_master") || token_is_word(word, "dbstat") ||
 		      slice_continues_nocase(table, "pragma_");
 	bool shared = !is_definition(NULL, table) && parent_has(c->p, true, table) &&
-		      !slice_continues_nocase(table, "sqlite_");
+		      !own_table_is(table, OWN_SQLITE);
 
 	return (schema || shared) && refuse_both(c->p, "the shared table or view", table, c->e);
 }

@@ -9,6 +9,7 @@
 #include "agent/store/store.h"
 #include "common/durable.h"
 #include "common/file.h"
+#include "common/proto/own_tables.h"
 #include "common/proto/seed.h"
 #include "common/sqlite/stored_schema.h"
 
@@ -102,7 +103,7 @@ static int edit_file(const char *path, const char *query, struct err *e)
 /* The backup's stamp, and any client sessions and temporary tables. */
 #define DROP_OWN_TABLES                                                                   \
 	"SELECT group_concat(printf('DROP TABLE \"%w\"', name), ';') FROM sqlite_schema " \
-	"WHERE type = 'table' AND name LIKE 'drover\\_%' ESCAPE '\\'"
+	"WHERE type = 'table' AND " OWN_DROVER_SQL("name")
 
 static void group_path(const struct seeding *s, uint32_t group, char ret_path[PATH_SIZE])
 {

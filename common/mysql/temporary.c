@@ -2,16 +2,14 @@
 
 #include "common/mysql/analyze.h"
 #include "common/mysql/marks.h"
-#include "common/proto/merge.h"
+#include "common/proto/own_tables.h"
 #include "common/sql_token.h"
 
 #include <string.h>
-#include <strings.h>
 
 bool temporary_is(struct slice name)
 {
-	return name.n >= TEMPORARY_PROCESS_AT &&
-	       strncasecmp((const char *)name.p, TEMPORARY_PREFIX, TEMPORARY_PROCESS_AT) == 0;
+	return slice_begins_nocase(name, TEMPORARY_PREFIX);
 }
 
 bool temporary_is_lock(struct slice name)
@@ -42,8 +40,7 @@ bool temporary_is_defined(struct slice sql)
 		n++;
 	if (n == sql.n || sql.p[n] != '`')
 		return false;
-	struct slice name = slice_of(sql.p + n + 1, sql.n - n - 1);
-	return temporary_is(name) || merge_is_bookkeeping(name);
+	return own_table_is(slice_from(sql, n + 1), OWN_TEMPORARY | OWN_BOOKKEEPING);
 }
 
 bool temporary_locks(struct slice sql)

@@ -3,7 +3,7 @@
 #include "agent/planner/routine/called.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"
-#include "common/proto/migration.h"
+#include "common/proto/own_tables.h"
 #include "common/sql_token.h"
 
 bool rules_fires(const struct emit *m, const struct catalog_trigger *trigger,
@@ -27,7 +27,7 @@ static bool may_cascade_to(const struct emit *m, struct slice table)
 	const struct catalog_table *t = catalog_table(m->fires, table);
 
 	return t && t->table.foreigns_n && (t->table.legacy || !m->fires->tells_cascades) &&
-	       !migration_owns(m->d->target);
+	       !own_table_is(m->d->target, OWN_MIGRATION);
 }
 
 void rules_check_replica(struct emit *m)

@@ -6,7 +6,7 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/user_shards.h"
-#include "common/proto/migration.h"
+#include "common/proto/own_tables.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -60,7 +60,7 @@ static bool is_stored(const struct emit *m)
 
 static bool is_listed(struct schema_rows *r, struct slice table)
 {
-	if (migration_owns(table) && !r->m->c->session->variables->replicates &&
+	if (own_table_is(table, OWN_MIGRATION) && !r->m->c->session->variables->replicates &&
 	    !r->wish->one_table.p)
 		return false;
 	return schema_admits_name(r, table) && !per_user_hides(r->m, table) &&

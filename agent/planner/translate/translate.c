@@ -2,6 +2,7 @@
 
 #include "agent/sql/command.h"
 #include "agent/sql/names.h"
+#include "common/proto/own_tables.h"
 #include "common/sql_token.h"
 
 #include <ctype.h>
@@ -286,7 +287,7 @@ static void choose_database(struct copy *t)
 static void put_table(struct copy *t)
 {
 	struct lexeme next = lexer_peek(&t->l);
-	bool own = t->tok.text.n > 7 && strncasecmp((const char *)t->tok.text.p, "sqlite_", 7) == 0;
+	bool own = t->tok.text.n > 7 && own_table_is(t->tok.text, OWN_SQLITE);
 
 	if (!lexeme_names(&t->tok) || lexeme_is_symbol(&next, "(") ||
 	    lexeme_in(&t->tok, "IF INTO SELECT SET VALUES"))

@@ -14,6 +14,7 @@
 #include "agent/store/schema/fs_format.h"
 #include "agent/store/sqlite/needs.h"
 #include "common/clock.h"
+#include "common/proto/own_tables.h"
 #include "common/proto/privileges.h"
 
 #include <errno.h>
@@ -132,10 +133,7 @@ static int fill(struct fsdb_work *w, const struct fs_op *op)
 static int format(struct run *run, struct fsdb_work *w, const struct fs_op *op)
 {
 	int64_t others = 0;
-	int code = connection_int(run->c,
-				  "SELECT count(*) FROM sqlite_schema WHERE name NOT LIKE "
-				  "'drover\\_%' ESCAPE '\\' AND name NOT LIKE 'sqlite\\_%' ESCAPE "
-				  "'\\'",
+	int code = connection_int(run->c, "SELECT count(*) FROM sqlite_schema WHERE " NOT_OWN_NAME,
 				  0, &others, w->e);
 
 	if (code)

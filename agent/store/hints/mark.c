@@ -1,10 +1,10 @@
 #include "agent/store/hints/mark.h"
 
 #include "agent/store/sqlite/needs.h"
+#include "common/proto/own_tables.h"
 #include "common/sql_token.h"
 
 #include <string.h>
-#include <strings.h>
 
 void mark_find(struct marked *m)
 {
@@ -21,7 +21,7 @@ void mark_find(struct marked *m)
 				   .inside = slice_of(m->q->text.p + h.from, h.to - h.from)};
 		m->n += alias.kind == TOKEN_QUOTED &&
 			token_name(table, false, k->table, sizeof k->table) &&
-			!strchr(k->table, '@') && strncasecmp(k->table, "drover_", 7) != 0;
+			!strchr(k->table, '@') && !own_table_is(slice_str(k->table), OWN_DROVER);
 	}
 }
 

@@ -2,7 +2,7 @@
 
 #include "agent/store/run/statistics.h"
 #include "common/mysql/temporary.h"
-#include "common/proto/migration.h"
+#include "common/proto/own_tables.h"
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
@@ -29,7 +29,7 @@ static bool names_migration_table(struct slice sql)
 	struct token t;
 
 	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END;)
-		if (migration_owns(slice_from(t.text, t.kind != TOKEN_WORD)))
+		if (own_table_is(slice_from(t.text, t.kind != TOKEN_WORD), OWN_MIGRATION))
 			return true;
 	return false;
 }

@@ -1,5 +1,5 @@
 /* Rejects changes of a namespace whose ACCESS is not READ_WRITE, and of a migration's own tables
- * (common/proto/migration.h).
+ * (common/proto/own_tables.h).
  *
  * The leader sets store_request.read_only each time that it executes a request. Such a request may
  * still change temporary tables, gather statistics and take the table locks that a dump needs.

@@ -4,6 +4,7 @@
 #include "agent/store/namespace/namespace.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/layer.h"
+#include "common/proto/own_tables.h"
 
 #include <sqlite3.h>
 #include <stdlib.h>
@@ -27,9 +28,8 @@ static int failed(sqlite3 *db, const char *path, struct err *e)
 static char *drops(sqlite3 *db, bool (*keeps)(void *ctx, struct slice table), void *ctx)
 {
 	static const char list[] =
-		"SELECT type, name FROM sqlite_schema WHERE type IN ('table','view','trigger') AND "
-		"name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND name NOT LIKE 'drover\\_%' ESCAPE '\\' "
-		"ORDER BY type = 'table', sql NOT LIKE 'create virtual%'";
+		"SELECT type, name FROM sqlite_schema WHERE type IN ('table','view','trigger') "
+		"AND " NOT_OWN_NAME " ORDER BY type = 'table', sql NOT LIKE 'create virtual%'";
 	sqlite3_stmt *stmt = NULL;
 	sqlite3_str *sql = sqlite3_str_new(db);
 

@@ -4,7 +4,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/needs.h"
 #include "common/mysql/temporary.h"
-#include "common/proto/migration.h"
+#include "common/proto/own_tables.h"
 #include "common/sql_token.h"
 
 #include <stdarg.h>
@@ -15,7 +15,7 @@
 
 bool classify_reserved(const char *name)
 {
-	return name && strncasecmp(name, "drover_", 7) == 0 && !temporary_is(slice_str(name));
+	return name && own_table_is(slice_str(name), OWN_DROVER) && !temporary_is(slice_str(name));
 }
 
 void classify_init(struct classify *k)
@@ -157,7 +157,7 @@ static int authorize_schema(struct connection *c, int action, const char *a, con
 	switch (action) {
 	case SQLITE_CREATE_TABLE:
 		/* Creating the first AUTOINCREMENT table also creates sqlite_sequence. */
-		if (strncasecmp(a, "sqlite_", 7) != 0) {
+		if (!own_table_is(slice_str(a), OWN_SQLITE)) {
 			k->create_table = true;
 			note_object(k, a);
 		}
@@ -201,7 +201,7 @@ static int authorize_row(struct connection *c, int action, const char *table, co
 		return SQLITE_OK;
 	note_insert(k, action, table, within);
 	k->writes_permanent |= !temporary_is(slice_str(table));
-	k->writes_migration |= migration_owns(slice_str(table));
+	k->writes_migration |= own_table_is(slice_str(table), OWN_MIGRATION);
 	statement_tables_add(&k->changes, table_hash(table));
 	if (strncasecmp(table, "sqlite_stat", 11) == 0) {
 		k->stats = true;
@@ -271,7 +271,7 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 		return SQLITE_IGNORE;
 	if (c->compiles_no_write &&
 	    (action == SQLITE_INSERT || action == SQLITE_UPDATE || action == SQLITE_DELETE) &&
-	    strncmp(a, "sqlite_", 7) != 0)
+	    !own_table_is(slice_str(a), OWN_SQLITE))
 		return SQLITE_DENY;
 	if (c->internal)
 		return SQLITE_OK;

@@ -68,7 +68,7 @@ struct statement {
 	bool drop;			    /* SCHEMA: drops the table `object` */
 	bool alter;
 	bool always; /* SCHEMA: has an effect even if the schema stays the same: ANALYZE, REINDEX */
-	/* WRITE: to a table that is not temporary; to one of common/proto/migration.h */
+	/* WRITE: to a table that is not temporary; to one that is OWN_MIGRATION */
 	bool writes_permanent, writes_migration;
 	bool cached;
 	bool is_long;	  /* until it is freed, the connection compiles as for long statements */

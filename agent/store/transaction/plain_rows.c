@@ -3,6 +3,8 @@
 #include "agent/store/transaction/plain.h"
 
 #include "common/mysql/temporary.h"
+#include "common/proto/own_tables.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -91,7 +93,7 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 	struct err e;
 
 	(void)db_name;
-	if (!w->on || slice_begins(slice_str(name), "sqlite_"))
+	if (!w->on || own_table_is(slice_str(name), OWN_SQLITE))
 		return;
 	if (schema_table(&w->ns->schema, name, &t, &e) || !t ||
 	    relations_load(&w->ns->schema, t, &e) ||

@@ -11,7 +11,7 @@
 
 #include "common/mysql/schema/definition.h"
 #include "common/mysql/schema/table.h"
-#include "common/proto/merge.h"
+#include "common/proto/own_tables.h"
 #include "common/proto/sql.h"
 
 struct catalog_table {
@@ -74,9 +74,7 @@ struct catalog {
  * without a definition of MySQL's one for each column of a key, too (catalog_older.c). Only the
  * first has the table's text. A trigger or index has its table's name for a column. A view has
  * none, since SQLite fails at one whose tables are gone: its columns are in its definition only. */
-#define CATALOG_CLIENTS                                                                          \
-	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'" \
-	" AND m.name NOT LIKE '%" MERGE_OWNER "'"
+#define CATALOG_CLIENTS " " NOT_OWN_SQL("m.name") " AND m.name NOT LIKE '%" MERGE_OWNER "'"
 #define CATALOG_OLDER " WHERE m.type='table' AND NOT " MARKS_HAS_NOTE " AND"
 #define CATALOG_COLUMNS 10
 #define CATALOG_BEGIN                                                                          \

@@ -7,7 +7,7 @@
 #ifndef DROVER_CONSOLE_DATA_MIGRATE_MIGRATION_H
 #define DROVER_CONSOLE_DATA_MIGRATE_MIGRATION_H
 
-#include "common/proto/migration.h"
+#include "common/proto/own_tables.h"
 #include "console/data/migrate/remote.h"
 #include "console/text/progress.h"
 

@@ -1,6 +1,7 @@
 #include "console/data/sql/commands.h"
 
 #include "common/mysql/marks.h"
+#include "common/proto/own_tables.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -109,9 +110,8 @@ static int run_file(struct shell *s, const char *argument, struct err *e)
 
 static int run_help(struct shell *s, const char *argument, struct err *e);
 
-#define LISTED                                                                               \
-	"type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND name NOT " \
-	"LIKE 'drover\\_%' ESCAPE '\\' AND " MARKS_NO_OWN_VIEW
+#define LISTED "type IN ('table', 'view') AND " NOT_OWN_NAME " AND " MARKS_NO_OWN_VIEW
+#define SCHEMA "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL AND " NOT_OWN_SQL("tbl_name")
 #define TABLES "SELECT name, type FROM sqlite_schema m WHERE " LISTED " ORDER BY name"
 /* Makes a query fail for a table that does not exist, instead of returning no rows. */
 #define OF_TABLE "(1 OR EXISTS(SELECT 1 FROM %i))"
@@ -129,10 +129,7 @@ static const struct prompt_command commands_table[] = {
 	{"\\d, SHOW CREATE TABLE", "[TABLE]", "show a table's DDL, or list tables", .sql = TABLES,
 	 .sql_of = MADE_OF},
 	{".schema", "[TABLE]", "show the DDL of one or all tables",
-	 .sql = "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL AND tbl_name NOT LIKE "
-		"'drover\\_%' ESCAPE '\\' AND tbl_name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY "
-		"tbl_name, type = 'table' DESC, name",
-	 .sql_of = MADE_OF},
+	 .sql = SCHEMA " ORDER BY tbl_name, type = 'table' DESC, name", .sql_of = MADE_OF},
 	{"SHOW NAMESPACES, SHOW DATABASES, \\l, .databases", NULL, "list the namespaces",
 	 .sql = "SHOW NAMESPACES"},
 	{"USE, \\use, \\c, \\connect", "NAMESPACE", "switch to another namespace", .run = run_use},

@@ -1,8 +1,7 @@
 /* Reads the transaction that is to be undone into the plan. */
 #include "console/data/undo/undo.h"
 
-#include "common/proto/merge.h"
-#include "common/proto/migration.h"
+#include "common/proto/own_tables.h"
 #include "common/proto/user_shard.h"
 #include "common/sql_change.h"
 #include "console/data/undo/old_rows.h"
@@ -63,8 +62,8 @@ static bool is_selected(const struct undo *u, struct slice table)
 	for (const char *name; (name = cli_next(u->cli, "table", &at));)
 		if (slice_is(table, name))
 			return true;
-	return !cli_given(u->cli, "table") && !slice_ends(table, MERGE_OWNER) &&
-	       !migration_owns(table) && !slice_begins(table, "sqlite_");
+	return !cli_given(u->cli, "table") &&
+	       !own_table_is(table, OWN_MERGE_STATE | OWN_MIGRATION | OWN_SQLITE);
 }
 
 static int add_table(struct undo *u, struct slice name, struct undo_table **ret_table,
