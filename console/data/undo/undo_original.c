@@ -1,8 +1,7 @@
 /* Reads the transaction that is to be undone into the plan. */
 #include "console/data/undo/undo.h"
 
-#include "common/proto/merge.h"
-#include "common/proto/migration.h"
+#include "common/proto/own_tables.h"
 #include "common/proto/user_shard.h"
 #include "console/data/undo/logged_rows.h"
 #include "console/data/undo/old_rows.h"
@@ -73,8 +72,8 @@ static bool is_selected(const struct undo *u, const struct change_line *l, struc
 		if (slice_is(table, name) ||
 		    slice_is(undo_walk_end(undo_walk_of(u, l, table)).table, name))
 			return true;
-	return !cli_given(u->cli, "table") && !slice_ends(table, MERGE_OWNER) &&
-	       !migration_owns(table) && !slice_begins(table, "sqlite_");
+	return !cli_given(u->cli, "table") &&
+	       !own_table_is(table, OWN_MERGE_STATE | OWN_MIGRATION | OWN_SQLITE);
 }
 
 static int refuse_loss(struct undo *u, const struct undo_event *v, struct err *e)
