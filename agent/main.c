@@ -428,14 +428,14 @@ static const struct option options[] = {{"config", required_argument, NULL, 'c'}
 					{"yes", no_argument, NULL, OPT_YES},
 					{NULL, 0, NULL, 0}};
 
-struct arguments {
+struct agent_arguments {
 	const char *path;
 	bool check, health, force, yes, recover, no_start;
 	struct join_options join;
 };
 
 /* Returns -1 to go on, else the exit code. */
-static int parse(int argc, char **argv, struct arguments *a)
+static int parse(int argc, char **argv, struct agent_arguments *a)
 {
 	struct join_options *j = &a->join;
 	int c;
@@ -531,7 +531,7 @@ static int replay(void)
 
 static int run_main(int argc, char **argv)
 {
-	struct arguments a = {.path = getenv("DROVER_AGENT_CONFIG"), .join = {.dir = "."}};
+	struct agent_arguments a = {.path = getenv("DROVER_AGENT_CONFIG"), .join = {.dir = "."}};
 	static struct agent_conf conf;
 	bool replays = argc == 2 && strcmp(argv[1], "replay") == 0;
 	bool seeds = argc == 4 && strcmp(argv[1], "seed") == 0;

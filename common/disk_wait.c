@@ -10,16 +10,16 @@
 #define ALLOWED_MAX_MS 60000
 #define STATVFS_STUCK_MS 500
 
-struct slot {
+struct disk_wait_slot {
 	_Alignas(64) atomic_bool taken;
 	_Atomic uint64_t since_ms; /* from when the operation counts as waiting; 0: there is none */
 	_Atomic uint64_t longest_ms; /* of those that have ended since the last sample */
 };
 
-static struct slot slots[DISK_WAIT_THREADS_MAX], unsampled;
+static struct disk_wait_slot slots[DISK_WAIT_THREADS_MAX], unsampled;
 static atomic_uint slots_used;
 static pthread_key_t owner;
-static _Thread_local struct slot *own;
+static _Thread_local struct disk_wait_slot *own;
 static _Thread_local unsigned depth;
 
 /* Precise to a few ms, and several times cheaper than clock_mono_ms(). Never 0. */
@@ -34,7 +34,7 @@ static uint64_t coarse_ms(void)
 static void release_slot(void *slot)
 {
 	own = &unsampled;
-	atomic_store(&((struct slot *)slot)->taken, false);
+	atomic_store(&((struct disk_wait_slot *)slot)->taken, false);
 }
 
 static void make_key(void)
@@ -42,7 +42,7 @@ static void make_key(void)
 	pthread_key_create(&owner, release_slot);
 }
 
-static struct slot *take_slot(void)
+static struct disk_wait_slot *take_slot(void)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 
@@ -75,7 +75,7 @@ void disk_wait_begin(uint64_t bytes)
 	atomic_store_explicit(&own->since_ms, coarse_ms() + allowed_ms, memory_order_relaxed);
 }
 
-static uint64_t waited_ms(const struct slot *s, uint64_t now_ms)
+static uint64_t waited_ms(const struct disk_wait_slot *s, uint64_t now_ms)
 {
 	uint64_t since_ms = atomic_load_explicit(&s->since_ms, memory_order_relaxed);
 
@@ -96,7 +96,7 @@ uint32_t disk_wait_sample(void)
 {
 	uint64_t now_ms = coarse_ms(), longest_ms = 0;
 
-	for (struct slot *s = slots; s < slots + atomic_load(&slots_used); s++) {
+	for (struct disk_wait_slot *s = slots; s < slots + atomic_load(&slots_used); s++) {
 		uint64_t lasting_ms = waited_ms(s, now_ms);
 		uint64_t ended_ms = atomic_exchange(&s->longest_ms, 0);
 		if (lasting_ms > longest_ms)

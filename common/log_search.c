@@ -19,7 +19,7 @@
 #define STREAM_BYTES_MAX (32u << 20) /* of a longer stream, only the end is searched */
 #define FILES_MAX 256
 
-struct search {
+struct log_search_state {
 	enum log_level least;
 	bool events;
 	const char *since, *until;
@@ -31,15 +31,15 @@ struct search {
 	enum { SEARCHING, REACHED_SINCE, GAVE_UP } state;
 };
 
-static struct search begin(const json_t *query)
+static struct log_search_state begin(const json_t *query)
 {
-	struct search s = {.events = json_is_true(json_object_get(query, "events")),
-			   .since = json_field_text(query, "since"),
-			   .until = json_field_text(query, "until"),
-			   .words = json_object_get(query, "words"),
-			   .limit = json_field_count32(query, "limit"),
-			   .deadline_ms = clock_mono_ms() + LOG_SEARCH_MS,
-			   .lines = json_array()};
+	struct log_search_state s = {.events = json_is_true(json_object_get(query, "events")),
+				     .since = json_field_text(query, "since"),
+				     .until = json_field_text(query, "until"),
+				     .words = json_object_get(query, "words"),
+				     .limit = json_field_count32(query, "limit"),
+				     .deadline_ms = clock_mono_ms() + LOG_SEARCH_MS,
+				     .lines = json_array()};
 
 	if (s.limit == 0 || s.limit > LOG_SEARCH_LINES_MAX)
 		s.limit = LOG_SEARCH_LINES_MAX;
@@ -47,7 +47,7 @@ static struct search begin(const json_t *query)
 	return s;
 }
 
-static json_t *result(const struct search *s)
+static json_t *result(const struct log_search_state *s)
 {
 	return json_pack("{s:o,s:I,s:o,s:b}", "lines", s->lines, "searched",
 			 (json_int_t)s->searched, "oldest", json_text(slice_str(s->oldest)),
@@ -60,7 +60,7 @@ static bool has_time(const char *line, const char *end)
 	       line[TIME_BYTES - 1] == 'Z';
 }
 
-static bool matches(const struct search *s, const char *line)
+static bool matches(const struct log_search_state *s, const char *line)
 {
 	const char *level = line + TIME_BYTES + 1, *part = level + 6;
 	bool match = false;
@@ -77,7 +77,8 @@ static bool matches(const struct search *s, const char *line)
 	return match && strncmp(line, s->until, strlen(s->until)) <= 0;
 }
 
-static void search_line(struct search *s, const char *time, const char *from, const char *to)
+static void search_line(struct log_search_state *s, const char *time, const char *from,
+			const char *to)
 {
 	char line[LINE_BYTES_MAX];
 
@@ -107,7 +108,7 @@ static const char *line_start(const char *text, const char *end)
 
 /* Returns how many bytes precede the first timestamp. Unless the text is `whole`, its first line
  * may be partial. */
-static size_t search_text(struct search *s, const char *text, size_t n, bool whole)
+static size_t search_text(struct log_search_state *s, const char *text, size_t n, bool whole)
 {
 	const char *done = text + n, *end = done;
 
@@ -128,7 +129,7 @@ static size_t search_text(struct search *s, const char *text, size_t n, bool who
 }
 
 /* zlib passes data through that is not compressed. */
-static void search_stream(struct search *s, int take_fd)
+static void search_stream(struct log_search_state *s, int take_fd)
 {
 	gzFile f = gzdopen(take_fd, "r");
 	bool whole = true;
@@ -155,7 +156,7 @@ static void search_stream(struct search *s, int take_fd)
 	buf_done(&text);
 }
 
-static void search_file(struct search *s, int take_fd)
+static void search_file(struct log_search_state *s, int take_fd)
 {
 	char *chunk = malloc(CHUNK_BYTES);
 	off_t end = lseek(take_fd, 0, SEEK_END);
@@ -177,21 +178,21 @@ static void search_file(struct search *s, int take_fd)
 	close(take_fd);
 }
 
-struct part {
+struct log_file_part {
 	char suffix[32];
 	double modified_s;
 };
 
 static int newest_first(const void *a, const void *b)
 {
-	const struct part *x = a, *y = b;
+	const struct log_file_part *x = a, *y = b;
 
 	if (x->modified_s == y->modified_s || !x->suffix[0] || !y->suffix[0])
 		return strverscmp(x->suffix, y->suffix);
 	return x->modified_s < y->modified_s ? 1 : -1;
 }
 
-static size_t list_parts(const char *path, struct part *ret_parts)
+static size_t list_parts(const char *path, struct log_file_part *ret_parts)
 {
 	const char *name = basename(path);
 	char directory[PATH_MAX];
@@ -221,12 +222,12 @@ static size_t list_parts(const char *path, struct part *ret_parts)
 
 json_t *log_search_files(const json_t *query, const char *path)
 {
-	struct part parts[FILES_MAX];
+	struct log_file_part parts[FILES_MAX];
 	size_t n = list_parts(path, parts);
 
 	if (n == 0)
 		return NULL;
-	struct search s = begin(query);
+	struct log_search_state s = begin(query);
 	for (size_t i = 0; i < n && s.state == SEARCHING; i++) {
 		const char *format = parts[i].suffix + strspn(parts[i].suffix, ".-0123456789");
 		bool gzip = strcmp(format, "gz") == 0;
@@ -246,7 +247,7 @@ json_t *log_search_files(const json_t *query, const char *path)
 
 json_t *log_search_stream(const json_t *query, int take_fd)
 {
-	struct search s = begin(query);
+	struct log_search_state s = begin(query);
 
 	search_stream(&s, take_fd);
 	return result(&s);
@@ -254,7 +255,7 @@ json_t *log_search_stream(const json_t *query, int take_fd)
 
 json_t *log_search_text(const json_t *query, struct slice text)
 {
-	struct search s = begin(query);
+	struct log_search_state s = begin(query);
 
 	if (text.n)
 		search_text(&s, (const char *)text.p, text.n, true);

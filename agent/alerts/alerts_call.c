@@ -13,18 +13,18 @@
 #define DELAY_MIN_MS 1000
 #define DELAY_MAX_MS 3600000
 
-struct call {
+struct alerts_rpc {
 	struct alerts *alerts;
 	struct rpc_call *rpc;
 	json_t *request;
 };
 
-static bool op_is(const struct call *c, const char *op)
+static bool op_is(const struct alerts_rpc *c, const char *op)
 {
 	return strcmp(json_field_text(c->request, "op"), op) == 0;
 }
 
-static void finish(struct call *c, int rc, json_t *take_response, const char *error)
+static void finish(struct alerts_rpc *c, int rc, json_t *take_response, const char *error)
 {
 	struct buf b;
 
@@ -94,7 +94,7 @@ static int check_target(const json_t *target, struct err *e)
 }
 
 /* target NULL: disables them. */
-static int store(const struct call *c, json_t *target, struct err *e)
+static int store(const struct alerts_rpc *c, json_t *target, struct err *e)
 {
 	struct alerts *a = c->alerts;
 
@@ -145,7 +145,7 @@ static int test(struct alerts *a, json_t *response, struct err *e)
 		       : 0;
 }
 
-static int execute(const struct call *c, json_t *response, struct err *e)
+static int execute(const struct alerts_rpc *c, json_t *response, struct err *e)
 {
 	json_t *target = json_object_get(c->request, "target");
 	struct core_view v;
@@ -165,7 +165,7 @@ static int execute(const struct call *c, json_t *response, struct err *e)
 
 static void *serve(void *arg)
 {
-	struct call *c = arg;
+	struct alerts_rpc *c = arg;
 	json_t *response = json_object();
 	struct err e = {0};
 	int rc = execute(c, response, &e);
@@ -180,7 +180,7 @@ void alerts_take_call(void *ctx, struct rpc_call *take_call)
 {
 	const struct link_identity *who = rpc_call_peer(take_call);
 	struct slice body = rpc_call_body(take_call);
-	struct call *c = malloc(sizeof *c);
+	struct alerts_rpc *c = malloc(sizeof *c);
 	struct alerts *a = ctx;
 	struct err e;
 
@@ -188,7 +188,7 @@ void alerts_take_call(void *ctx, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_NOMEM, slice_str("no memory for the request"));
 		return;
 	}
-	*c = (struct call){a, take_call, json_loadb((const char *)body.p, body.n, 0, NULL)};
+	*c = (struct alerts_rpc){a, take_call, json_loadb((const char *)body.p, body.n, 0, NULL)};
 	if (a->stopping) {
 		finish(c, ERR_BUSY, NULL, "this node is stopping");
 	} else if (who->role == LINK_ROLE_NODE && op_is(c, "survey")) {

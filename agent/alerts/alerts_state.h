@@ -34,7 +34,7 @@ struct alerts {
 	} stops[CONF_NODES_MAX]; /* that other nodes have announced */
 
 	/* Only for the thread "alerts": */
-	struct survey survey;
+	struct alert_survey survey;
 	int64_t shared_digest, saved_digest;
 	uint64_t saved_generation;
 };

@@ -105,14 +105,14 @@ void alerts_survey_note_stop(struct alerts *a, uint32_t id)
 
 /* --- asking --- */
 
-struct question {
+struct survey_call {
 	struct latch *all;
 	json_t *response;
 };
 
 static void on_response(void *ctx, int status, struct slice body)
 {
-	struct question *q = ctx;
+	struct survey_call *q = ctx;
 
 	if (!status)
 		q->response = json_loadb((const char *)body.p, body.n, 0, NULL);
@@ -147,7 +147,7 @@ static bool was_removed(const json_t *responses)
 /* Returns an array with a response or null for each row. */
 static json_t *ask(struct alerts *a, const json_t *request, const struct member_row *rows, size_t n)
 {
-	struct question questions[CONF_NODES_MAX];
+	struct survey_call questions[CONF_NODES_MAX];
 	struct latch all = LATCH(n);
 	json_t *responses = json_array();
 	struct buf body;
@@ -160,7 +160,7 @@ static json_t *ask(struct alerts *a, const json_t *request, const struct member_
 		bool self = rows[i].id == a->service->conf->id;
 		bool silent = before->id == rows[i].id && !before->responds;
 		questions[i] =
-			(struct question){&all, self ? alerts_survey_respond(a, request) : NULL};
+			(struct survey_call){&all, self ? alerts_survey_respond(a, request) : NULL};
 		if (self ||
 		    neighbours_call(a->service->neighbours, &rows[i], RPC_ALERTS, buf_slice(&body),
 				    silent ? SILENT_RESPONSE_MS : RESPONSE_MS, on_response,
@@ -246,7 +246,7 @@ void alerts_survey_announce_stop(struct service *svc)
 
 json_t *alerts_survey(struct alerts *a)
 {
-	struct survey *s = &a->survey;
+	struct alert_survey *s = &a->survey;
 	struct member_row *rows = NULL;
 	uint64_t asked_ms = clock_mono_ms();
 	json_t *request = make_request(a);

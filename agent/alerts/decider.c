@@ -14,7 +14,7 @@
 
 /* What a survey says about the whole cluster. */
 struct overview {
-	const struct survey *survey;
+	const struct alert_survey *survey;
 	uint32_t voters, responding, working;
 	uint64_t led;
 	bool outage; /* a voter or learner is down */
@@ -51,7 +51,7 @@ static unsigned down_kind(const struct surveyed *m)
 	return m->role == MEMBER_REPLICA ? CONDITION_REPLICA_DOWN : CONDITION_NODE_DOWN;
 }
 
-static const struct surveyed *member_of(const struct survey *s, uint32_t id)
+static const struct surveyed *member_of(const struct alert_survey *s, uint32_t id)
 {
 	for (const struct surveyed *m = s->members; m < s->members + s->n; m++) {
 		if (m->id == id)
@@ -60,7 +60,7 @@ static const struct surveyed *member_of(const struct survey *s, uint32_t id)
 	return NULL;
 }
 
-static struct overview overview_of(const struct survey *s)
+static struct overview overview_of(const struct alert_survey *s)
 {
 	struct overview o = {.survey = s};
 	uint32_t full = 0;
@@ -85,7 +85,7 @@ static struct overview overview_of(const struct survey *s)
 /* 0: it is a leader that does not respond to this node. */
 static uint32_t coordinator(const struct overview *o)
 {
-	const struct survey *s = o->survey;
+	const struct alert_survey *s = o->survey;
 	bool elsewhere = o->led & 1;
 	uint32_t lowest = 0;
 
@@ -106,9 +106,9 @@ static bool is_about(const struct incident_cause *c, unsigned kind, uint32_t sub
 	return c->kind == kind && c->subject == subject;
 }
 
-static struct incident *find_open(struct incidents *all, unsigned kind, uint32_t subject)
+static struct alert_incident *find_open(struct incidents *all, unsigned kind, uint32_t subject)
 {
-	for (struct incident *i = all->list; i < all->list + all->n; i++) {
+	for (struct alert_incident *i = all->list; i < all->list + all->n; i++) {
 		if (!i->closed && is_about(&i->cause, kind, subject))
 			return i;
 	}
@@ -202,23 +202,23 @@ static bool is_undecided(struct decider *d, const struct overview *o,
 static void open_incident(struct decider *d, const struct overview *o,
 			  const struct condition_timer *t)
 {
-	struct incident i = {.cause = t->cause,
-			     .voters = o->voters,
-			     .working = o->working,
-			     .opened = incidents_next_time(&d->incidents),
-			     .since_us = o->survey->wall_us - t->present_ms * 1000};
+	struct alert_incident i = {.cause = t->cause,
+				   .voters = o->voters,
+				   .working = o->working,
+				   .opened = incidents_next_time(&d->incidents),
+				   .since_us = o->survey->wall_us - t->present_ms * 1000};
 
 	snprintf(i.id, sizeof i.id, "%016" PRIx64, o->survey->random + i.opened);
 	if (incidents_count_open(&d->incidents) < INCIDENTS_OPEN_MAX)
 		incidents_merge(&d->incidents, &i);
 }
 
-static uint64_t closing_delay_ms(const struct decider *d, const struct incident *open)
+static uint64_t closing_delay_ms(const struct decider *d, const struct alert_incident *open)
 {
 	const struct incidents *all = &d->incidents;
 	unsigned recurrences = 0;
 
-	for (const struct incident *i = all->list; i < all->list + all->n; i++)
+	for (const struct alert_incident *i = all->list; i < all->list + all->n; i++)
 		recurrences += i->closed && i->until_us + RECURRENCE_US > open->since_us &&
 			       is_about(&i->cause, open->cause.kind, open->cause.subject);
 	return d->delay_ms << MIN(recurrences, RECURRENCES_MAX);
@@ -229,7 +229,7 @@ static bool advance(struct decider *d, const struct overview *o, struct conditio
 		    uint64_t round_ms)
 {
 	unsigned kind = t->cause.kind;
-	struct incident *open = find_open(&d->incidents, kind, t->cause.subject);
+	struct alert_incident *open = find_open(&d->incidents, kind, t->cause.subject);
 	uint64_t wait_ms = condition_rows[kind].wait_s * d->delay_ms / CONDITION_DELAY_S;
 	uint64_t passed_ms = t->present == t->was_present ? round_ms : 0;
 
@@ -253,7 +253,7 @@ static bool advance(struct decider *d, const struct overview *o, struct conditio
 	return open || t->was_present || (t->present_ms && t->absent_ms < d->delay_ms);
 }
 
-static void update_incidents(struct decider *d, const struct survey *s)
+static void update_incidents(struct decider *d, const struct alert_survey *s)
 {
 	const struct overview o = overview_of(s);
 	uint64_t round_ms = d->round_ms ? MIN(s->now_ms - d->round_ms, ROUND_MAX_MS) : 0;
@@ -273,7 +273,7 @@ static void update_incidents(struct decider *d, const struct survey *s)
 }
 
 /* The members do not know this node's own incident, and take care of all others. */
-static void withdraw(struct decider *d, const struct survey *s)
+static void withdraw(struct decider *d, const struct alert_survey *s)
 {
 	struct incidents *all = &d->incidents;
 	uint64_t now = incidents_next_time(all);
@@ -281,7 +281,7 @@ static void withdraw(struct decider *d, const struct survey *s)
 
 	d->round_ms = s->now_ms;
 	d->coordinates = false;
-	for (struct incident *i = all->list; i < all->list + all->n; i++) {
+	for (struct alert_incident *i = all->list; i < all->list + all->n; i++) {
 		if (i->cause.kind != CONDITION_QUORUM_LOST || i->cause.node != d->self ||
 		    i->sent == SENT_NOTHING)
 			continue;
@@ -298,7 +298,7 @@ static void withdraw(struct decider *d, const struct survey *s)
 
 void decider_begin(struct decider *d, uint64_t now_ms)
 {
-	const struct incident *next = incidents_first_unsent(&d->incidents);
+	const struct alert_incident *next = incidents_first_unsent(&d->incidents);
 
 	if (d->posting)
 		return;
@@ -310,7 +310,7 @@ void decider_begin(struct decider *d, uint64_t now_ms)
 		d->failures = 0;
 }
 
-bool decider_end(struct decider *d, const struct survey *s)
+bool decider_end(struct decider *d, const struct alert_survey *s)
 {
 	bool contested = false;
 
@@ -325,7 +325,7 @@ bool decider_end(struct decider *d, const struct survey *s)
 	}
 	if (d->posting)
 		return false;
-	const struct incident *next = incidents_first_unsent(&d->incidents);
+	const struct alert_incident *next = incidents_first_unsent(&d->incidents);
 	d->claims &= !d->yields && next && strcmp(next->id, d->message.id) == 0 &&
 		     next->sent == d->message.sent;
 	d->posting = d->claims && !contested;

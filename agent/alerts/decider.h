@@ -41,7 +41,7 @@ struct surveyed {
 	const json_t *problems; /* of problems_json */
 };
 
-struct survey {
+struct alert_survey {
 	uint64_t now_ms, wall_us, random;
 	uint32_t groups_n;
 	bool removed; /* a member has said that this node was removed, which is final */
@@ -64,7 +64,7 @@ struct decider {
 	bool ignored[CONDITIONS];
 	struct incidents incidents;
 	bool coordinates, claims, posting;
-	struct incident message; /* that it has claimed the turn for */
+	struct alert_incident message; /* that it has claimed the turn for */
 	bool yields;
 	unsigned failures;
 	uint64_t round_ms, retry_ms;
@@ -74,7 +74,7 @@ struct decider {
 
 void decider_begin(struct decider *d, uint64_t now_ms);
 /* true: post the next message of d->message, then call decider_posted. Rounds go on meanwhile. */
-bool decider_end(struct decider *d, const struct survey *s);
+bool decider_end(struct decider *d, const struct alert_survey *s);
 void decider_posted(struct decider *d, bool accepted, uint64_t now_ms);
 
 #endif

@@ -6,18 +6,18 @@
 #include <xxhash.h>
 
 /* All nodes must drop the same incident, or they would pass it back and forth. */
-static bool drops_before(const struct incident *a, const struct incident *b)
+static bool drops_before(const struct alert_incident *a, const struct alert_incident *b)
 {
 	if (a->closed == b->closed)
 		return strcmp(a->id, b->id) < 0;
 	return a->closed && (!b->closed || a->closed < b->closed);
 }
 
-void incidents_merge(struct incidents *all, const struct incident *one)
+void incidents_merge(struct incidents *all, const struct alert_incident *one)
 {
-	struct incident *oldest = all->list;
+	struct alert_incident *oldest = all->list;
 
-	for (struct incident *i = all->list; i < all->list + all->n; i++) {
+	for (struct alert_incident *i = all->list; i < all->list + all->n; i++) {
 		if (strcmp(i->id, one->id) == 0) {
 			i->closed = MAX(i->closed, one->closed);
 			i->until_us = MAX(i->until_us, one->until_us);
@@ -37,7 +37,7 @@ uint64_t incidents_next_time(const struct incidents *all)
 {
 	uint64_t last = 0;
 
-	for (const struct incident *i = all->list; i < all->list + all->n; i++)
+	for (const struct alert_incident *i = all->list; i < all->list + all->n; i++)
 		last = MAX(last, i->closed ? i->closed : i->opened);
 	return last + 1;
 }
@@ -51,7 +51,7 @@ size_t incidents_count_open(const struct incidents *all)
 	return n;
 }
 
-static int unsent(const struct incident *i)
+static int unsent(const struct alert_incident *i)
 {
 	return (i->closed ? SENT_RESOLVED : SENT_FIRING) - (int)i->sent;
 }
@@ -65,16 +65,16 @@ size_t incidents_count_unsent(const struct incidents *all)
 	return n;
 }
 
-static uint64_t due(const struct incident *i)
+static uint64_t due(const struct alert_incident *i)
 {
 	return i->sent == SENT_NOTHING ? i->opened : i->closed;
 }
 
-const struct incident *incidents_first_unsent(const struct incidents *all)
+const struct alert_incident *incidents_first_unsent(const struct incidents *all)
 {
-	const struct incident *first = NULL;
+	const struct alert_incident *first = NULL;
 
-	for (const struct incident *i = all->list; i < all->list + all->n; i++) {
+	for (const struct alert_incident *i = all->list; i < all->list + all->n; i++) {
 		if (unsent(i) && (!first || due(i) < due(first)))
 			first = i;
 	}
@@ -85,7 +85,7 @@ int64_t incidents_digest(const struct incidents *all)
 {
 	uint64_t sum = 0;
 
-	for (const struct incident *i = all->list; i < all->list + all->n; i++)
+	for (const struct alert_incident *i = all->list; i < all->list + all->n; i++)
 		sum += XXH64(i->id, strlen(i->id), i->closed << 2 | i->sent);
 	return (int64_t)(sum >> 1);
 }
@@ -94,7 +94,7 @@ json_t *incidents_json(const struct incidents *all)
 {
 	json_t *array = json_array();
 
-	for (const struct incident *i = all->list; i < all->list + all->n; i++) {
+	for (const struct alert_incident *i = all->list; i < all->list + all->n; i++) {
 		const struct incident_cause *c = &i->cause;
 		json_t *o = json_pack(
 			"{s:s,s:s,s:I,s:I,s:s,s:o,s:o,s:i,s:i,s:I,s:I,s:I,s:I,s:i}", "id", i->id,
@@ -115,7 +115,7 @@ void incidents_merge_json(struct incidents *all, const json_t *array)
 	for (size_t k = 0; k < json_array_size(array); k++) {
 		const json_t *o = json_array_get(array, k);
 		uint64_t sent = json_field_count(o, "sent");
-		struct incident i = {
+		struct alert_incident i = {
 			.cause = {.kind = conditions_find(json_field_text(o, "condition")),
 				  .subject = json_field_count32(o, "subject"),
 				  .node = json_field_count32(o, "node_id")},

@@ -26,7 +26,7 @@ struct incident_cause {
 	char detail[PROBLEM_TEXT_MAX], remedy[PROBLEM_TEXT_MAX];
 };
 
-struct incident {
+struct alert_incident {
 	char id[INCIDENT_ID_SIZE];
 	struct incident_cause cause;
 	uint32_t voters, working; /* when it was opened */
@@ -37,16 +37,16 @@ struct incident {
 
 struct incidents {
 	size_t n;
-	struct incident list[INCIDENTS_MAX];
+	struct alert_incident list[INCIDENTS_MAX];
 };
 
-void incidents_merge(struct incidents *all, const struct incident *one);
+void incidents_merge(struct incidents *all, const struct alert_incident *one);
 /* A logical time after all in the list. */
 uint64_t incidents_next_time(const struct incidents *all);
 size_t incidents_count_open(const struct incidents *all);
 size_t incidents_count_unsent(const struct incidents *all); /* messages */
 /* The incident with the oldest unsent message, or NULL. */
-const struct incident *incidents_first_unsent(const struct incidents *all);
+const struct alert_incident *incidents_first_unsent(const struct incidents *all);
 /* Equal for lists with the same contents; 0 if it is empty. */
 int64_t incidents_digest(const struct incidents *all);
 

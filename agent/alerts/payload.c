@@ -34,7 +34,7 @@ static json_t *envelope(const char *cluster, const char *sender, const char *sta
 			 cluster, "sender", sender, "state", state);
 }
 
-static const char *quorum_of(const struct incident *i, const char **ret_remark)
+static const char *quorum_of(const struct alert_incident *i, const char **ret_remark)
 {
 	*ret_remark = "";
 	if (i->cause.kind == CONDITION_QUORUM_LOST || i->working <= i->voters / 2)
@@ -45,7 +45,7 @@ static const char *quorum_of(const struct incident *i, const char **ret_remark)
 	return "at_risk";
 }
 
-json_t *payload_incident(const char *cluster, const char *sender, const struct incident *i)
+json_t *payload_incident(const char *cluster, const char *sender, const struct alert_incident *i)
 {
 	const struct incident_cause *c = &i->cause;
 	const struct condition_row *row = &condition_rows[c->kind];

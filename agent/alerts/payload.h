@@ -5,7 +5,7 @@
 #include "agent/alerts/incidents.h"
 
 /* The incident's first unsent message. */
-json_t *payload_incident(const char *cluster, const char *sender, const struct incident *i);
+json_t *payload_incident(const char *cluster, const char *sender, const struct alert_incident *i);
 /* `state`: "test" or "heartbeat". */
 json_t *payload_signal(const char *cluster, const char *sender, const char *state);
 

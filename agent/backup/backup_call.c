@@ -16,7 +16,7 @@
 #define STATUS_BYTES_MAX (2u << 20) /* with a target's certificates */
 #define DURATION_MIN_MS 1000
 
-struct call {
+struct backup_rpc {
 	struct backup *backup;
 	struct rpc_call *rpc;
 	json_t *request;
@@ -24,12 +24,12 @@ struct call {
 	json_t *target;	  /* for the response */
 };
 
-static bool op_is(const struct call *c, const char *op)
+static bool op_is(const struct backup_rpc *c, const char *op)
 {
 	return strcmp(json_field_text(c->request, "op"), op) == 0;
 }
 
-static void finish(struct call *c, int rc, const struct err *e)
+static void finish(struct backup_rpc *c, int rc, const struct err *e)
 {
 	json_t *status = backup_report_json(&c->backup->shipping.report);
 	struct buf b;
@@ -52,7 +52,7 @@ static void finish(struct call *c, int rc, const struct err *e)
 }
 
 /* After a change of key, the default key file holds the retired one. */
-static int check_same_key(const struct call *c, struct err *e)
+static int check_same_key(const struct backup_rpc *c, struct err *e)
 {
 	const char *key = json_field_text(json_object_get(c->request, "target"), "key");
 	json_t *current = NULL;
@@ -89,7 +89,7 @@ static int check_location(const json_t *target, struct err *e)
 	return 0;
 }
 
-static int read_previous(struct call *c, struct repository *r, struct err *e)
+static int read_previous(struct backup_rpc *c, struct repository *r, struct err *e)
 {
 	struct inventory *v = calloc(1, sizeof *v);
 	struct state_version version;
@@ -110,7 +110,7 @@ static int read_previous(struct call *c, struct repository *r, struct err *e)
 }
 
 /* A node of an earlier release may become the one that ships. */
-static int check_features(const struct call *c, const json_t *target, struct err *e)
+static int check_features(const struct backup_rpc *c, const json_t *target, struct err *e)
 {
 	struct features *features = c->backup->shipping.service->features;
 	const char *url = json_field_text(target, "url");
@@ -126,7 +126,7 @@ static int check_features(const struct call *c, const json_t *target, struct err
 	return 0;
 }
 
-static int try_repository(struct call *c, bool create, struct err *e)
+static int try_repository(struct backup_rpc *c, bool create, struct err *e)
 {
 	struct service *svc = c->backup->shipping.service;
 	const struct repository_options o = {.target = json_object_get(c->request, "target"),
@@ -153,7 +153,7 @@ static int try_repository(struct call *c, bool create, struct err *e)
 }
 
 /* The command line of an earlier release does not know the setting. */
-static void keep_schedule(struct call *c, json_t *target)
+static void keep_schedule(struct backup_rpc *c, json_t *target)
 {
 	json_t *status = backup_report_json(&c->backup->shipping.report);
 
@@ -163,7 +163,7 @@ static void keep_schedule(struct call *c, json_t *target)
 	json_decref(status);
 }
 
-static int enable(struct call *c, struct err *e)
+static int enable(struct backup_rpc *c, struct err *e)
 {
 	static const char *const durations[] = {"max_lag_ms", "retain_ms", "base_every_ms"};
 	json_t *target = json_object_get(c->request, "target");
@@ -186,7 +186,7 @@ static int enable(struct call *c, struct err *e)
 	return 0;
 }
 
-static int record_off(struct call *c, const char *reason, struct err *e)
+static int record_off(struct backup_rpc *c, const char *reason, struct err *e)
 {
 	struct service *svc = c->backup->shipping.service;
 
@@ -202,7 +202,7 @@ static int record_off(struct call *c, const char *reason, struct err *e)
 	return rc;
 }
 
-static int disable(struct call *c, struct err *e)
+static int disable(struct backup_rpc *c, struct err *e)
 {
 	struct service *svc = c->backup->shipping.service;
 	bool permanent = json_is_true(json_object_get(c->request, "permanent"));
@@ -223,7 +223,7 @@ static int disable(struct call *c, struct err *e)
 
 static void *serve(void *arg)
 {
-	struct call *c = arg;
+	struct backup_rpc *c = arg;
 	struct features *features = c->backup->shipping.service->features;
 	struct err e;
 	int rc;
@@ -248,7 +248,7 @@ static void *serve(void *arg)
 }
 
 /* A time from a previous leader, whose clock was ahead, counts only once it has come. */
-static void hurry(struct call *c)
+static void hurry(struct backup_rpc *c)
 {
 	struct shipping *s = &c->backup->shipping;
 	uint64_t time_us = json_field_count(c->request, "time_us");
@@ -263,7 +263,7 @@ static void hurry(struct call *c)
 void backup_take_call(void *ctx, struct rpc_call *take_call)
 {
 	struct slice body = rpc_call_body(take_call);
-	struct call *c = malloc(sizeof *c);
+	struct backup_rpc *c = malloc(sizeof *c);
 	struct backup *b = ctx;
 	struct err e = {0};
 	pthread_t thread;
@@ -272,9 +272,9 @@ void backup_take_call(void *ctx, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_NOMEM, slice_str("no memory for the request"));
 		return;
 	}
-	*c = (struct call){.backup = b,
-			   .rpc = take_call,
-			   .request = json_loadb((const char *)body.p, body.n, 0, NULL)};
+	*c = (struct backup_rpc){.backup = b,
+				 .rpc = take_call,
+				 .request = json_loadb((const char *)body.p, body.n, 0, NULL)};
 	if (op_is(c, "status")) {
 		finish(c, 0, &e);
 	} else if (rpc_call_peer(take_call)->role != LINK_ROLE_ADMIN) {

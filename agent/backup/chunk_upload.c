@@ -9,7 +9,7 @@
 #define IN_FLIGHT_BYTES (4u << 20) /* each is in memory up to four times */
 #define REMOTE_IN_FLIGHT_BYTES (16u << 20)
 
-struct batch {
+struct upload_batch {
 	const struct chunk_upload *c;
 	const struct chunk_ref *chunks;
 	uint32_t members[CONF_NODES_MAX];
@@ -30,7 +30,7 @@ static bool had_copy(const struct chunk_ref *c, uint32_t node)
 
 /* Asks the nodes that had a copy, then the others, since it may have moved. ERR_NOT_FOUND: every
  * member responded, and none has a good copy. */
-static int fetch(const struct batch *b, const struct chunk_ref *c, struct buf *response,
+static int fetch(const struct upload_batch *b, const struct chunk_ref *c, struct buf *response,
 		 struct chunk_part *ret_part, struct err *e)
 {
 	const struct chunk_request get = {.verb = CHUNK_GET, .id = c->id, .length = c->length};
@@ -71,8 +71,8 @@ static int look_up(const struct chunk_upload *c, const char *name, struct err *e
 	return found < 0 ? found : found ? 0 : ERR_NOT_FOUND;
 }
 
-static int upload(struct batch *b, const struct chunk_ref *c, const char *name, struct buf *scratch,
-		  struct err *e)
+static int upload(struct upload_batch *b, const struct chunk_ref *c, const char *name,
+		  struct buf *scratch, struct err *e)
 {
 	static struct log_limit limit;
 	struct chunk_part part;
@@ -100,7 +100,7 @@ static int upload(struct batch *b, const struct chunk_ref *c, const char *name, 
 
 static int ship_chunk(void *ctx, size_t i, struct err *e)
 {
-	struct batch *b = ctx;
+	struct upload_batch *b = ctx;
 	struct repository *r = b->c->repository;
 	char name[OBJECTS_NAME_MAX];
 	struct buf scratch;
@@ -117,7 +117,7 @@ static int ship_chunk(void *ctx, size_t i, struct err *e)
 	return rc;
 }
 
-static int ship_all(struct batch *b, size_t n, struct err *e)
+static int ship_all(struct upload_batch *b, size_t n, struct err *e)
 {
 	uint64_t max_bytes = b->c->repository->remote ? REMOTE_IN_FLIGHT_BYTES : IN_FLIGHT_BYTES;
 	int rc = 0;
@@ -134,7 +134,7 @@ static int ship_all(struct batch *b, size_t n, struct err *e)
 int chunk_upload_batch(void *contents, const struct chunk_ref *batch, size_t n, struct err *e)
 {
 	struct chunk_upload *c = contents;
-	struct batch b = {.c = c, .chunks = batch};
+	struct upload_batch b = {.c = c, .chunks = batch};
 	uint64_t now_ms = clock_mono_ms();
 
 	if (!c->last_wait_ms || now_ms > c->last_wait_ms + WAIT_MS)

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct held {
+struct active_problem {
 	struct problem problem;
 	uint64_t since_ms; /* monotonic, like until_ms */
 	uint64_t until_ms; /* 0: until problem_gone */
@@ -21,7 +21,7 @@ struct held {
 struct problems {
 	pthread_mutex_t lock;
 	size_t n;
-	struct held held[PROBLEMS_MAX];
+	struct active_problem held[PROBLEMS_MAX];
 };
 
 const char *problem_kind_name(enum problem_kind kind)
@@ -123,10 +123,10 @@ void problem_found(struct problems *p, enum problem_kind kind, uint32_t about, u
 	lapse(p, now_ms);
 	size_t at = place(p, kind, about, &is_new);
 	if (at < PROBLEMS_MAX) {
-		struct held *h = &p->held[at];
+		struct active_problem *h = &p->held[at];
 		if (is_new)
-			*h = (struct held){.problem = {.kind = kind, .about = about},
-					   .since_ms = now_ms};
+			*h = (struct active_problem){.problem = {.kind = kind, .about = about},
+						     .since_ms = now_ms};
 		h->until_ms = holds_ms ? now_ms + holds_ms : 0;
 		va_start(args, detail);
 		vsnprintf(h->problem.detail, sizeof h->problem.detail, detail, args);

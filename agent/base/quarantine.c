@@ -20,14 +20,14 @@
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-struct names {
+struct quarantine_names {
 	char (*of)[NAME_SIZE];
 	size_t n, cap;
 };
 
 static int add_name(void *ctx, const char *name, struct err *e)
 {
-	struct names *all = ctx;
+	struct quarantine_names *all = ctx;
 
 	if (all->n == all->cap) {
 		size_t cap = all->cap ? 2 * all->cap : 16;
@@ -47,9 +47,9 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Sorted. A file or an unreadable directory has none. The caller frees `of`. */
-static struct names list(const struct disk *d, const char *dir)
+static struct quarantine_names list(const struct disk *d, const char *dir)
 {
-	struct names all = {0};
+	struct quarantine_names all = {0};
 
 	d->list(d->ctx, dir, add_name, &all, NULL);
 	if (all.n > 0)
@@ -64,7 +64,7 @@ static bool join(char ret_path[PATH_SIZE], const char *dir, const char *name)
 
 static uint64_t bytes_below(const struct disk *d, const char *path, int depth)
 {
-	struct names all = depth > 0 ? list(d, path) : (struct names){0};
+	struct quarantine_names all = depth > 0 ? list(d, path) : (struct quarantine_names){0};
 	char inner[PATH_SIZE];
 	struct disk_file *f;
 	uint64_t bytes = 0;
@@ -82,7 +82,7 @@ static uint64_t bytes_below(const struct disk *d, const char *path, int depth)
 
 static bool remove_below(const struct disk *d, const char *path, int depth)
 {
-	struct names all = depth > 0 ? list(d, path) : (struct names){0};
+	struct quarantine_names all = depth > 0 ? list(d, path) : (struct quarantine_names){0};
 	char inner[PATH_SIZE];
 
 	for (size_t i = 0; i < all.n; i++)
@@ -111,7 +111,7 @@ static bool is_entry(const char *name)
 	return time_of(name) && !is_record(name);
 }
 
-static size_t count(const struct names *all, bool (*is)(const char *name))
+static size_t count(const struct quarantine_names *all, bool (*is)(const char *name))
 {
 	size_t n = 0;
 
@@ -137,7 +137,7 @@ static void drop_entries(const struct agent_conf *conf, const struct disk *d, si
 	char root[QUARANTINE_PATH_MAX], path[PATH_SIZE];
 
 	root_of(conf, root);
-	struct names all = list(d, root);
+	struct quarantine_names all = list(d, root);
 	size_t left = count(&all, is_entry);
 	want_bytes += SPARE_BYTES + 2 * conf->segment_bytes;
 	for (size_t i = 0; i < all.n; i++) {
@@ -156,7 +156,7 @@ static void drop_entries(const struct agent_conf *conf, const struct disk *d, si
 /* Returns a time, from now on, that no record has. */
 static int64_t prepare_record(const struct disk *d, const char *root)
 {
-	struct names all = list(d, root);
+	struct quarantine_names all = list(d, root);
 	size_t left = count(&all, is_record);
 	int64_t at_s = now_s();
 	char path[PATH_SIZE];
@@ -228,7 +228,7 @@ void quarantine_check(const struct agent_conf *conf, const struct disk *disk,
 	root_of(conf, root);
 	pthread_mutex_lock(&lock);
 	drop_entries(conf, disk, QUARANTINE_ENTRIES_MAX, 0, OPEN_S);
-	struct names all = list(disk, root);
+	struct quarantine_names all = list(disk, root);
 	pthread_mutex_unlock(&lock);
 	for (size_t i = 0; i < all.n; i++)
 		repairs += is_record(all.of[i]) && !strstr(all.of[i], QUARANTINE_INTACT) &&

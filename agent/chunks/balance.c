@@ -45,7 +45,7 @@ static void judge(struct balance *b, const struct heal *h, struct chunk_asker *a
 /* Adds what is to be moved of the next chunks. */
 static int plan(struct balance *b, const struct heal *h, struct chunk_asker *a,
 		const struct fs_info *info, struct chunk_nodes *nodes, uint64_t bytes_per_s,
-		struct copy_batch *batch, struct err *e)
+		struct chunk_copy_batch *batch, struct err *e)
 {
 	const struct fs_op op = {
 		.verb = FS_CHUNKS, .session = b->session, .number = b->number, .length = PAGE};
@@ -76,7 +76,7 @@ static int move_some(struct balance *b, const struct heal *h, struct chunk_asker
 		     const struct fs_info *info, struct chunk_nodes *nodes, uint64_t bytes_per_s,
 		     struct err *e)
 {
-	struct copy_batch *batch = calloc(1, sizeof *batch);
+	struct chunk_copy_batch *batch = calloc(1, sizeof *batch);
 	size_t done = 0;
 
 	if (!batch)

@@ -79,14 +79,14 @@ int chunk_cluster_ask(struct chunk_cluster *c, uint32_t node, const struct chunk
 	return rc;
 }
 
-struct member {
+struct chunk_member_call {
 	struct latch *all;
 	struct err *result;
 };
 
 static void task_done(void *ctx, int status, struct slice body)
 {
-	struct member *m = ctx;
+	struct chunk_member_call *m = ctx;
 
 	if (status)
 		err_set(m->result, status, "%.*s", (int)(body.n < 400 ? body.n : 400),
@@ -95,7 +95,7 @@ static void task_done(void *ctx, int status, struct slice body)
 }
 
 /* false: it will not be called back. */
-static bool start_task(struct chunk_cluster *c, struct chunk_task *t, struct member *m)
+static bool start_task(struct chunk_cluster *c, struct chunk_task *t, struct chunk_member_call *m)
 {
 	struct rpc_conn *conn = client_conn(c->client, t->node);
 	struct buf body;
@@ -116,12 +116,12 @@ static bool start_task(struct chunk_cluster *c, struct chunk_task *t, struct mem
 void chunk_cluster_do(struct chunk_cluster *c, struct chunk_task *tasks, size_t n)
 {
 	struct latch all = LATCH(n);
-	struct member members[CHUNK_TASKS_MAX];
+	struct chunk_member_call members[CHUNK_TASKS_MAX];
 
 	assert(n <= CHUNK_TASKS_MAX);
 	learn_members(c);
 	for (size_t i = 0; i < n; i++) {
-		members[i] = (struct member){&all, &tasks[i].result};
+		members[i] = (struct chunk_member_call){&all, &tasks[i].result};
 		if (!start_task(c, &tasks[i], &members[i]))
 			latch_done(&all);
 	}

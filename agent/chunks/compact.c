@@ -17,7 +17,7 @@
 #define FREE_BYTES_MIN (16u * CHUNK_BYTES_MAX)
 
 /* A new chunk. */
-struct rewrite {
+struct chunk_rewrite {
 	uint64_t ino;
 	struct fs_piece chunk;
 	struct buf old;	  /* the pieces that it replaces */
@@ -106,8 +106,8 @@ static int read_piece(const struct compact_context *x, const struct fs_piece *p,
 }
 
 /* On slow disks it reads only some of the pieces, but at least two, so that something is gained. */
-static int read_pieces(const struct compact_context *x, struct slice pieces, struct rewrite *w,
-		       struct err *e)
+static int read_pieces(const struct compact_context *x, struct slice pieces,
+		       struct chunk_rewrite *w, struct err *e)
 {
 	uint64_t until_ms = clock_mono_ms() + READ_MS;
 	struct rd r = rd_of(pieces);
@@ -127,7 +127,7 @@ static int read_pieces(const struct compact_context *x, struct slice pieces, str
 	return rc;
 }
 
-static int write_copies(const struct compact_context *x, struct rewrite *w, struct err *e)
+static int write_copies(const struct compact_context *x, struct chunk_rewrite *w, struct err *e)
 {
 	struct fs_piece *chunk = &w->chunk;
 	struct chunk_request r = {.verb = CHUNK_PUT,
@@ -154,8 +154,8 @@ static int write_copies(const struct compact_context *x, struct rewrite *w, stru
 	return rc;
 }
 
-static int replace(struct compact *c, const struct compact_context *x, const struct rewrite *w,
-		   struct err *e)
+static int replace(struct compact *c, const struct compact_context *x,
+		   const struct chunk_rewrite *w, struct err *e)
 {
 	struct fs_op op = {.verb = FS_COMPACT, .ino = w->ino, .session = w->chunk.session};
 	struct fs_reply reply;
@@ -175,8 +175,8 @@ static int replace(struct compact *c, const struct compact_context *x, const str
 	return rc;
 }
 
-static int write_in_session(struct compact *c, const struct compact_context *x, struct rewrite *w,
-			    struct err *e)
+static int write_in_session(struct compact *c, const struct compact_context *x,
+			    struct chunk_rewrite *w, struct err *e)
 {
 	struct fs_op op = {.verb = FS_JOIN, .name = slice_str(x->conf->name)};
 	struct fs_reply reply;
@@ -206,7 +206,7 @@ static void rest_until(uint64_t until_us)
 static int rewrite(struct compact *c, const struct compact_context *x, const struct fs_reply *found,
 		   struct err *e)
 {
-	struct rewrite w = {.ino = found->attr.ino};
+	struct chunk_rewrite w = {.ino = found->attr.ino};
 	uint64_t began_us = clock_mono_us();
 
 	if (x->info->trash_hours && x->info->used_bytes > x->info->quota_bytes / 4 * 3)

@@ -5,12 +5,12 @@
 
 #include <unistd.h>
 
-bool copy_has_place(const struct copy_batch *b, uint64_t bytes_per_s)
+bool copy_has_place(const struct chunk_copy_batch *b, uint64_t bytes_per_s)
 {
 	return b->n < CHUNK_TASKS_MAX && (b->n == 0 || b->bytes < bytes_per_s);
 }
 
-void copy_add(struct copy_batch *b, uint64_t volume, const struct fs_chunk *c, uint32_t from,
+void copy_add(struct chunk_copy_batch *b, uint64_t volume, const struct fs_chunk *c, uint32_t from,
 	      uint32_t to)
 {
 	b->tasks[b->n++] = (struct chunk_task){.node = to,
@@ -43,7 +43,7 @@ static void doubt_source(struct chunk_asker *a, const struct chunk_task *failed)
 	chunk_cluster_do(a->cluster, &t, 1);
 }
 
-int copy_do(const char *namespace, struct copy_batch *b, struct chunk_asker *a,
+int copy_do(const char *namespace, struct chunk_copy_batch *b, struct chunk_asker *a,
 	    uint64_t bytes_per_s, size_t *ret_done, struct err *e)
 {
 	uint64_t begun_us = clock_mono_us(), due_us = b->bytes * 1000000 / bytes_per_s;

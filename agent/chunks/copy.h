@@ -8,7 +8,7 @@
 #include "agent/chunks/cluster.h"
 
 /* Tasks for about a second. */
-struct copy_batch {
+struct chunk_copy_batch {
 	struct chunk_task tasks[CHUNK_TASKS_MAX];
 	size_t n;
 	uint64_t bytes;
@@ -18,12 +18,12 @@ struct copy_batch {
 };
 
 /* Is there place for another one at this speed? */
-bool copy_has_place(const struct copy_batch *b, uint64_t bytes_per_s);
-void copy_add(struct copy_batch *b, uint64_t volume, const struct fs_chunk *c, uint32_t from,
+bool copy_has_place(const struct chunk_copy_batch *b, uint64_t bytes_per_s);
+void copy_add(struct chunk_copy_batch *b, uint64_t volume, const struct fs_chunk *c, uint32_t from,
 	      uint32_t to);
 /* Does them all, and takes as long as that speed allows. *ret_done: how many succeeded. An error is
  * the record's. */
-int copy_do(const char *namespace, struct copy_batch *b, struct chunk_asker *a,
+int copy_do(const char *namespace, struct chunk_copy_batch *b, struct chunk_asker *a,
 	    uint64_t bytes_per_s, size_t *ret_done, struct err *e);
 
 /* Tells the metadata about copies: encoded fs_copy, which are cleared. */

@@ -104,7 +104,7 @@ static int look(struct heal *h, struct chunk_asker *a, const struct fs_info *inf
 
 /* Chunks that cannot be copied now are left out. */
 static void plan(struct heal *h, const struct fs_info *info, struct chunk_nodes *nodes,
-		 uint64_t bytes_per_s, struct copy_batch *batch)
+		 uint64_t bytes_per_s, struct chunk_copy_batch *batch)
 {
 	struct chunk_nodes targets = *nodes;
 
@@ -126,7 +126,7 @@ static void plan(struct heal *h, const struct fs_info *info, struct chunk_nodes 
 static int copy_some(struct heal *h, struct chunk_asker *a, const struct fs_info *info,
 		     struct chunk_nodes *nodes, uint64_t bytes_per_s, struct err *e)
 {
-	struct copy_batch *batch = calloc(1, sizeof *batch);
+	struct chunk_copy_batch *batch = calloc(1, sizeof *batch);
 	size_t done;
 
 	if (!batch)

@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct names {
+struct owner_names {
 	char (*list)[SQL_NAMESPACE_MAX];
 	size_t n;
 };
 
 static int add_name(void *ctx, const char *name, struct err *e)
 {
-	struct names *all = ctx;
+	struct owner_names *all = ctx;
 
 	if (!ARRAY_GROW(all->list, all->n))
 		return err_set(e, ERR_NOMEM, "no memory for the list of namespaces");
@@ -41,7 +41,7 @@ static int ask_one(struct chunk_owner *owner, struct chunk_asker *a, const char 
 
 int chunk_owners_find(struct chunk_owners *o, struct chunk_asker *a, struct err *e)
 {
-	struct names all = {0};
+	struct owner_names all = {0};
 
 	chunk_owners_done(o);
 	int rc = chunk_asker_namespaces(a, add_name, &all, e);

@@ -25,23 +25,23 @@ enum fs_chunk_state tidy_verdict(const uint8_t *answers, size_t n)
 }
 
 /* What one request tells the metadata. */
-struct news {
+struct tidy_report {
 	struct buf copies, forgotten;
 };
 
-static void news_init(struct news *n)
+static void news_init(struct tidy_report *n)
 {
 	buf_init(&n->copies, FS_REQUEST_BYTES_MAX / 2);
 	buf_init(&n->forgotten, FS_REQUEST_BYTES_MAX / 2);
 }
 
-static void news_add(struct news *n, const struct tidy *t, uint64_t session, uint64_t number,
+static void news_add(struct tidy_report *n, const struct tidy *t, uint64_t session, uint64_t number,
 		     enum fs_copy_state state)
 {
 	fs_copy_put(&n->copies, &(struct fs_copy){session, number, t->node, state});
 }
 
-static int news_tell(struct news *n, struct tidy *t, uint64_t volume, struct err *e)
+static int news_tell(struct tidy_report *n, struct tidy *t, uint64_t volume, struct err *e)
 {
 	int rc = buf_ok(&n->copies) && buf_ok(&n->forgotten)
 			 ? chunk_owners_tell(&t->owners, t->asker, volume, buf_slice(&n->copies),
@@ -91,7 +91,7 @@ static int ask_owner(struct tidy *t, const char *name, const struct chunk_id *id
 }
 
 static int act(struct tidy *t, const struct chunk_id *id, enum fs_chunk_state verdict,
-	       struct news *news, struct err *e)
+	       struct tidy_report *news, struct err *e)
 {
 	uint32_t length;
 
@@ -114,7 +114,7 @@ static int tidy_batch(struct tidy *t, const struct chunk_id *ids, size_t n, stru
 {
 	const struct chunk_owner *one;
 	size_t owners = 0, at = 0;
-	struct news news;
+	struct tidy_report news;
 	int rc = 0;
 
 	while (chunk_owners_next(&t->owners, ids->volume, &at))
@@ -232,7 +232,7 @@ static bool is_called_bad(const struct fs_chunk *c, uint32_t node)
 /* Checks a copy that is not replaced, and that cannot be opened or that the metadata call bad. If
  * it was only moved away, or is readable again, it is needed. */
 static int look_again(struct tidy *t, const struct chunk_id *id, const struct fs_chunk *c,
-		      struct news *news, struct err *e)
+		      struct tidy_report *news, struct err *e)
 {
 	uint32_t length;
 	int rc = chunk_dir_check(t->directory, id, &length, e);
@@ -246,7 +246,7 @@ static int look_again(struct tidy *t, const struct chunk_id *id, const struct fs
 }
 
 static int look_at_copy(struct tidy *t, const struct chunk_owner *owner, const struct fs_chunk *c,
-			struct news *news, struct err *e)
+			struct tidy_report *news, struct err *e)
 {
 	const struct chunk_id id = {owner->volume, c->session, c->number};
 	uint32_t others[FS_COPIES_MAX];
@@ -277,7 +277,7 @@ static int look_at_page(struct tidy *t, const struct chunk_owner *owner, struct 
 			struct fs_op *op, struct err *e)
 {
 	struct rd r = rd_of(page);
-	struct news news;
+	struct tidy_report news;
 	struct fs_chunk c;
 	int rc = 0;
 
@@ -318,7 +318,7 @@ int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, 
 {
 	static struct log_limit limit;
 	uint64_t left_out;
-	struct news news;
+	struct tidy_report news;
 	struct err why;
 	int rc = chunk_dir_check(t->directory, id, ret_length, &why);
 

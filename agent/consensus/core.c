@@ -49,7 +49,7 @@ static void publish_before(const struct raft *r, struct core_view *v)
 	}
 }
 
-void core_publish(struct core *c, struct group *g, uint64_t now_ms, bool changed)
+void core_publish(struct core *c, struct core_group *g, uint64_t now_ms, bool changed)
 {
 	const struct raft_config *config = &g->raft.config;
 
@@ -93,7 +93,7 @@ void core_view(struct core *c, uint32_t group, struct core_view *ret_view)
 static int stage(struct core *c, uint32_t group, const struct raft_update *up,
 		 const struct wal_entry *in, uint64_t in_first, struct err *e)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	struct wal_entry own = {0};
 	struct config_list remembered;
 	struct buf meta;
@@ -166,13 +166,13 @@ static struct sent send_append(struct core *c, uint32_t group, struct raft_messa
 	return s;
 }
 
-static uint64_t read_wait_ms(const struct core *c, const struct group *g)
+static uint64_t read_wait_ms(const struct core *c, const struct core_group *g)
 {
 	return g->read_wait_ms ? g->read_wait_ms : c->o.read_retry_ms;
 }
 
 /* Sets how long the next confirmations may take. */
-static void set_read_wait(const struct core *c, struct group *g, uint64_t wait_ms)
+static void set_read_wait(const struct core *c, struct core_group *g, uint64_t wait_ms)
 {
 	uint64_t least_ms = c->o.read_retry_ms, most_ms = least_ms * READ_WAIT_GROWS;
 
@@ -197,7 +197,7 @@ static struct core_read *retry_reads(struct core *c, uint32_t group, struct core
 static void finish_read(struct core *c, uint32_t group, uint64_t now_ms,
 			const struct raft_read_done *done)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 
 	for (unsigned i = 0; i < READS_RUNNING_MAX; i++) {
 		struct running_read *r = &g->running[i];
@@ -217,7 +217,7 @@ static void finish_read(struct core *c, uint32_t group, uint64_t now_ms,
 
 static bool tell_role(struct core *c, uint32_t group)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	enum raft_role role = raft_role(&g->raft);
 	uint64_t term = raft_term(&g->raft);
 	raft_id leader = raft_leader(&g->raft);
@@ -260,7 +260,7 @@ static unsigned send_messages(struct core *c, uint32_t group, struct raft_update
 int core_step(struct core *c, uint32_t group, struct raft_event ev, const struct wal_entry *in,
 	      uint64_t in_first, enum raft_refusal *ret_refused, struct err *e)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	struct raft_update *up = &c->update;
 	struct sent todo[RAFT_MESSAGES_MAX];
 	unsigned todo_n = 0;
@@ -347,7 +347,7 @@ int core_persisted(struct core *c, struct core_now t, const struct wal_synced *r
 int core_propose(struct core *c, struct core_now t, uint32_t group, struct blob *data, void *token,
 		 struct err *e)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	struct raft_event ev = core_event(t, RAFT_EV_PROPOSE);
 	enum raft_refusal refused = RAFT_REFUSED_NOT_LEADER;
 	struct wal_entry entry = {.index = raft_last_index(&g->raft) + 1,
@@ -370,7 +370,7 @@ int core_propose(struct core *c, struct core_now t, uint32_t group, struct blob 
 
 void core_read(struct core *c, uint32_t group, struct core_read *read)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 
 	read->next = g->reads;
 	g->reads = read;
@@ -380,7 +380,7 @@ void core_read(struct core *c, uint32_t group, struct core_read *read)
  * collected, so under load more reads share one. */
 static int group_reads_begin(struct core *c, struct core_now t, uint32_t group, struct err *e)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	struct running_read *slot = NULL;
 	enum raft_refusal refused;
 
@@ -469,7 +469,7 @@ int core_unreachable(struct core *c, struct core_now t, raft_id peer, struct err
  * has passed. */
 static void reads_expire(struct core *c, uint32_t group, uint64_t now_ms)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	struct core_read *dead = NULL;
 
 	for (unsigned i = 0; i < READS_RUNNING_MAX; i++) {
@@ -501,7 +501,7 @@ static void reads_expire(struct core *c, uint32_t group, uint64_t now_ms)
 }
 
 /* When the core must wake to repeat a confirmation or drop a read. */
-static uint64_t reads_deadline(const struct core *c, const struct group *g)
+static uint64_t reads_deadline(const struct core *c, const struct core_group *g)
 {
 	uint64_t deadline = UINT64_MAX;
 
@@ -522,7 +522,7 @@ int core_tick(struct core *c, struct core_now t, uint64_t *ret_deadline_ms, stru
 	uint64_t deadline = UINT64_MAX;
 
 	for (uint32_t i = 0; i < c->o.groups_n; i++) {
-		struct group *g = &c->groups[i];
+		struct core_group *g = &c->groups[i];
 		int rc = 0;
 		reads_expire(c, i, t.now_ms);
 		if (t.now_ms >= g->deadline_ms)
@@ -544,7 +544,7 @@ int core_tick(struct core *c, struct core_now t, uint64_t *ret_deadline_ms, stru
 static int group_init(struct core *c, uint32_t id, uint64_t applied, struct core_now t,
 		      struct err *e)
 {
-	struct group *g = &c->groups[id];
+	struct core_group *g = &c->groups[id];
 	struct wal_group_state ws;
 	char name[32];
 

@@ -174,7 +174,7 @@ int core_change(struct core *c, struct core_now t, uint32_t group, enum raft_cha
 	return core_step(c, group, ev, NULL, 0, ret_refused, e);
 }
 
-int core_own_entry(struct group *g, const struct raft_update *up, struct wal_entry *ret_entry,
+int core_own_entry(struct core_group *g, const struct raft_update *up, struct wal_entry *ret_entry,
 		   struct err *e)
 {
 	struct buf b;

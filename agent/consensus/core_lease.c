@@ -10,7 +10,7 @@ void core_set_lease(struct core *c, uint32_t lease_ms)
 		raft_set_lease(&c->groups[i].raft, lease_ms);
 }
 
-void core_publish_lease(struct group *g)
+void core_publish_lease(struct core_group *g)
 {
 	uint64_t until_ms = raft_lease_until_ms(&g->raft), index = raft_commit(&g->raft);
 
@@ -22,7 +22,7 @@ void core_publish_lease(struct group *g)
 
 uint64_t core_lease_index(const struct core *c, uint32_t group, uint64_t boot_ms)
 {
-	const struct group *g = &c->groups[group];
+	const struct core_group *g = &c->groups[group];
 
 	return boot_ms < atomic_load(&g->lease_until_ms) ? atomic_load(&g->lease_index) : 0;
 }

@@ -12,7 +12,7 @@ int core_applied(struct core *c, struct core_now t, uint32_t group, uint64_t ind
 
 int core_compact(struct core *c, struct core_now t, uint32_t group, uint64_t index, struct err *e)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	struct raft_event ev = core_event(t, RAFT_EV_SNAPSHOT_MADE);
 
 	/* The log may have been restarted after a snapshot since the caller looked. */
@@ -53,7 +53,7 @@ int core_snapshot_received(struct core *c, struct core_now t, uint32_t group, ui
 			   uint64_t term, uint64_t leader_term, const struct raft_config *config,
 			   bool *ret_wanted, struct err *e)
 {
-	struct group *g = &c->groups[group];
+	struct core_group *g = &c->groups[group];
 	struct raft_event ev = core_event(t, RAFT_EV_SNAPSHOT_RECEIVED);
 	uint64_t first = g->first_index;
 
@@ -73,7 +73,7 @@ int core_snapshot_received(struct core *c, struct core_now t, uint32_t group, ui
 bool core_snapshot_about(struct core *c, uint32_t group, uint64_t index, uint64_t *ret_term,
 			 struct raft_config *ret_config)
 {
-	const struct group *g = &c->groups[group];
+	const struct core_group *g = &c->groups[group];
 	const struct raft_config *config = raft_config_at(&g->raft, index);
 	uint64_t term = wal_term(c->o.wal, group, index);
 

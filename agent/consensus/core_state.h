@@ -20,7 +20,7 @@ struct running_read {
 	struct core_read *list;
 };
 
-struct group {
+struct core_group {
 	struct raft raft;
 	struct raft_run *runs;
 	uint64_t synced;
@@ -47,7 +47,7 @@ struct core {
 	struct raft_update update;
 	struct wal_entry entries[ENTRIES_PER_APPEND];
 	struct raft_config configs[ENTRIES_PER_APPEND]; /* of a received append */
-	struct group groups[];
+	struct core_group groups[];
 };
 
 /* Steps a group's Raft and carries out the update. `in` holds the entries that came with the
@@ -56,13 +56,13 @@ int core_step(struct core *c, uint32_t group, struct raft_event ev, const struct
 	      uint64_t in_first, enum raft_refusal *ret_refused, struct err *e);
 /* Makes the entry that Raft adds itself: a configuration, or the first of a new leader. The caller
  * gets a reference. (core_config.c) */
-int core_own_entry(struct group *g, const struct raft_update *up, struct wal_entry *ret_entry,
+int core_own_entry(struct core_group *g, const struct raft_update *up, struct wal_entry *ret_entry,
 		   struct err *e);
 /* Updates the group's view after a change; `changed`: role, term or leader changed. */
-void core_publish(struct core *c, struct group *g, uint64_t now_ms, bool changed);
+void core_publish(struct core *c, struct core_group *g, uint64_t now_ms, bool changed);
 /* Call it after each step, before any of its effects: nobody may learn of a commit, a vote or a
  * transfer while readers still see the lease as it was before. (core_lease.c) */
-void core_publish_lease(struct group *g);
+void core_publish_lease(struct core_group *g);
 struct raft_event core_event(struct core_now t, enum raft_event_kind kind);
 
 #endif

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 /* An append whose entries must be read from disk. */
-struct fetch {
+struct entry_fetch {
 	struct mail mail;
 	uint32_t group;
 	bool stop;
@@ -26,7 +26,7 @@ struct fetcher {
 
 bool fetcher_add(struct fetcher *f, uint32_t group, const struct raft_message *m)
 {
-	struct fetch *one = calloc(1, sizeof *one);
+	struct entry_fetch *one = calloc(1, sizeof *one);
 
 	if (!one)
 		return false;
@@ -51,7 +51,7 @@ static size_t same_terms(const struct raft_message *m, const struct wal_entry *e
 	return n;
 }
 
-static void fetch_one(struct fetcher *f, struct fetch *one)
+static void fetch_one(struct fetcher *f, struct entry_fetch *one)
 {
 	struct wal_entry entries[FETCH_ENTRIES_MAX];
 	struct raft_message *m = &one->message;
@@ -91,7 +91,7 @@ static bool fetch_all(struct fetcher *f, struct mail *list)
 	bool go_on = true;
 
 	while (list) {
-		struct fetch *one = (struct fetch *)list;
+		struct entry_fetch *one = (struct entry_fetch *)list;
 		list = list->next;
 		if (one->stop)
 			go_on = false;
@@ -143,7 +143,7 @@ int fetcher_run(struct fetcher *f, struct err *e)
 
 void fetcher_stop(struct fetcher *f)
 {
-	struct fetch *one = calloc(1, sizeof *one);
+	struct entry_fetch *one = calloc(1, sizeof *one);
 
 	/* Without memory the thread keeps waiting: the process is about to end. */
 	if (!one)

@@ -9,7 +9,7 @@
 #define MARKS_MAX 256
 
 /* Entries after the previous mark and up to `index` were committed at at_ms or later. */
-struct mark {
+struct pace_mark {
 	uint64_t index, at_ms;
 };
 
@@ -17,7 +17,7 @@ struct group_pace {
 	uint64_t term, commit;
 	uint64_t heard_ms;
 	unsigned n;
-	struct mark marks[MARKS_MAX]; /* sorted by index and time */
+	struct pace_mark marks[MARKS_MAX]; /* sorted by index and time */
 };
 
 struct pace {
@@ -84,7 +84,7 @@ static void advance(struct group_pace *g, uint64_t commit, uint64_t now_ms)
 	}
 	if (g->n == MARKS_MAX)
 		make_room(g, now_ms);
-	g->marks[g->n++] = (struct mark){commit, now_ms};
+	g->marks[g->n++] = (struct pace_mark){commit, now_ms};
 }
 
 void pace_told(struct pace *p, uint32_t group, uint64_t term, uint64_t commit)

@@ -26,7 +26,7 @@ struct http_daemon;
 struct http_direct;
 struct http_sql;
 struct http_stream;
-struct feed;
+struct http_feed;
 
 typedef void exchange_step(struct exchange *x);
 
@@ -45,7 +45,7 @@ struct http_conn {
 	atomic_bool *stop; /* NULL, or set soon after `ended`; guarded by the server's lock */
 	atomic_int phase;
 	atomic_uint_fast64_t since_ms;
-	struct session *session;
+	struct listed_session *session;
 	char host[64];
 	bool loopback;
 };
@@ -115,7 +115,7 @@ struct http_server {
 	struct http_conn *connections;
 	struct http_conn *handed; /* on their way to libmicrohttpd */
 	struct http_sql *unused;  /* kept by sql.c */
-	struct feed *feeds;
+	struct http_feed *feeds;
 	struct http_lingering lingering[HTTP_LINGERING_MAX];
 	unsigned lingering_n;
 	pthread_t keeper; /* drops slow clients and wakes feeds */

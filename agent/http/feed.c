@@ -14,8 +14,8 @@
 #define RIGHTS_MS 500  /* for how long a looked-up right is trusted */
 #define FEEDS_MAX 256
 
-struct feed {
-	struct feed *next, *previous;
+struct http_feed {
+	struct http_feed *next, *previous;
 	struct http_server *server;
 	struct http_conn *conn;
 	struct MHD_Connection *connection;
@@ -40,13 +40,13 @@ struct feed {
 
 static const char *namespace_name(void *ctx, uint64_t id)
 {
-	struct feed *f = ctx;
+	struct http_feed *f = ctx;
 
 	return local_namespace_name(f->server->service, id, f->name) ? f->name : NULL;
 }
 
 /* Appends the id of the position after an entry. */
-static void put_id_after(struct feed *f, uint64_t seq)
+static void put_id_after(struct http_feed *f, uint64_t seq)
 {
 	buf_printf(&f->out, "id: 0%" PRIu64, seq);
 	if (f->incarnation)
@@ -56,7 +56,7 @@ static void put_id_after(struct feed *f, uint64_t seq)
 
 static int put_line(void *ctx, const struct change_line *l, struct err *e)
 {
-	struct feed *f = ctx;
+	struct http_feed *f = ctx;
 
 	if (l->entry->index == f->skip_seq && l->n <= f->skip_n)
 		return 0;
@@ -77,14 +77,14 @@ static int put_line(void *ctx, const struct change_line *l, struct err *e)
 
 static int put_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
-	struct feed *f = ctx;
+	struct http_feed *f = ctx;
 	struct log_entry seen = *entry;
 	int rc = visibility_entry(&f->visibility, f->scope.group, &seen, &f->seen, e);
 
 	return rc ? rc : change_walk_entry(f->walk, &seen, put_line, f, e);
 }
 
-static void put_error(struct feed *f, const struct err *e)
+static void put_error(struct http_feed *f, const struct err *e)
 {
 	buf_clear(&f->out);
 	buf_printf(&f->out, "event: error\ndata: %s\n\n", e->text);
@@ -92,7 +92,7 @@ static void put_error(struct feed *f, const struct err *e)
 }
 
 /* A namespace that was dropped has no more changes, and nobody has rights in it. */
-static bool is_allowed(struct feed *f)
+static bool is_allowed(struct http_feed *f)
 {
 	char name[SQL_NAMESPACE_MAX];
 	uint64_t now_ms = clock_mono_ms();
@@ -109,7 +109,7 @@ static bool is_allowed(struct feed *f)
 }
 
 /* Fills `out` with the next events; it stays empty if there are none. */
-static void fill(struct feed *f)
+static void fill(struct http_feed *f)
 {
 	uint64_t now_ms = clock_mono_ms();
 	struct err e;
@@ -141,7 +141,7 @@ static void fill(struct feed *f)
 		f->told_ms = now_ms;
 }
 
-static bool is_ended(const struct feed *f)
+static bool is_ended(const struct http_feed *f)
 {
 	return !f->conn || atomic_load(&f->conn->ended);
 }
@@ -150,7 +150,7 @@ static bool is_ended(const struct feed *f)
  * yet. */
 static ssize_t read_feed(void *ctx, uint64_t at, char *to, size_t max)
 {
-	struct feed *f = ctx;
+	struct http_feed *f = ctx;
 
 	(void)at;
 	/* Events that were read before the user lost the right to see them are not sent either. */
@@ -178,7 +178,7 @@ static ssize_t read_feed(void *ctx, uint64_t at, char *to, size_t max)
 
 void http_feeds_forget(struct http_server *s, const struct http_conn *c)
 {
-	for (struct feed *f = s->feeds; f; f = f->next) {
+	for (struct http_feed *f = s->feeds; f; f = f->next) {
 		if (f->conn == c)
 			f->conn = NULL;
 	}
@@ -190,7 +190,7 @@ void http_feeds_look(struct http_server *s)
 	bool stopping = atomic_load(&s->stopping);
 
 	pthread_mutex_lock(&s->lock);
-	for (struct feed *f = s->feeds; f; f = f->next) {
+	for (struct http_feed *f = s->feeds; f; f = f->next) {
 		if (!f->waits ||
 		    !(stopping || is_ended(f) || now_ms - f->told_ms >= QUIET_MS ||
 		      local_applied(s->service, f->scope.group) >= f->next_seq || !is_allowed(f)))
@@ -203,7 +203,7 @@ void http_feeds_look(struct http_server *s)
 
 static void free_feed(void *ctx)
 {
-	struct feed *f = ctx;
+	struct http_feed *f = ctx;
 
 	pthread_mutex_lock(&f->server->lock);
 	if (f->previous)
@@ -225,7 +225,7 @@ static const char *argument(const struct exchange *x, const char *name)
 }
 
 /* Parses an event id (see above). */
-static bool take_point(const char *text, bool is_id, struct feed *f)
+static bool take_point(const char *text, bool is_id, struct http_feed *f)
 {
 	bool zero = text[0] == '0' && text[1] != 0;
 	char *end;
@@ -250,7 +250,7 @@ static bool take_point(const char *text, bool is_id, struct feed *f)
 
 /* Finds where to begin: at Last-Event-ID, which browsers send when they reconnect, else at ?from=,
  * else with new changes only. */
-static bool take_from(struct exchange *x, struct feed *f)
+static bool take_from(struct exchange *x, struct http_feed *f)
 {
 	const char *from = argument(x, "from"), *last = exchange_header(x, "Last-Event-ID");
 
@@ -264,7 +264,7 @@ static bool take_from(struct exchange *x, struct feed *f)
 }
 
 /* Checks the incarnation that the position or ?incarnation= names. */
-static bool check_incarnation(struct exchange *x, struct feed *f)
+static bool check_incarnation(struct exchange *x, struct http_feed *f)
 {
 	const char *given = argument(x, "incarnation");
 	uint64_t own = status_incarnation(x->server->service).id;
@@ -328,7 +328,7 @@ static void read_end(struct exchange *x, struct slice namespace)
 
 /* A position beyond the end of the log comes from another history, and waiting for it would skip
  * changes. But this node may just be behind. false: the exchange is answered or paused. */
-static bool check_end(struct exchange *x, const struct feed *f, struct slice namespace)
+static bool check_end(struct exchange *x, const struct http_feed *f, struct slice namespace)
 {
 	uint64_t end = local_applied(x->server->service, f->scope.group);
 	uint64_t seen = f->skip_n ? f->skip_seq : f->next_seq - 1;
@@ -379,7 +379,7 @@ static bool take_namespace(struct exchange *x, char ret_name[SQL_NAMESPACE_MAX])
 }
 
 /* Resolves the scope and checks that the log still has all requested entries. */
-static bool prepare(struct exchange *x, struct feed *f)
+static bool prepare(struct exchange *x, struct http_feed *f)
 {
 	const char *table = argument(x, "table");
 	char name[SQL_NAMESPACE_MAX];
@@ -424,7 +424,7 @@ static bool prepare(struct exchange *x, struct feed *f)
 void http_feed(struct exchange *x)
 {
 	struct http_server *s = x->server;
-	struct feed *f = calloc(1, sizeof *f);
+	struct http_feed *f = calloc(1, sizeof *f);
 	unsigned n = 0;
 	struct err e;
 
@@ -454,7 +454,7 @@ void http_feed(struct exchange *x)
 		return;
 	}
 	pthread_mutex_lock(&s->lock);
-	for (const struct feed *other = s->feeds; other; other = other->next)
+	for (const struct http_feed *other = s->feeds; other; other = other->next)
 		n++;
 	if (n < FEEDS_MAX) {
 		f->next = s->feeds;

@@ -168,7 +168,7 @@ static int grow(struct http_request *r, struct err *e)
 
 static int take_statements(struct http_request *r, struct slice sql, struct err *e)
 {
-	struct batch b;
+	struct sql_batch b;
 	uint32_t params_n = 0;
 	int rc = batch_init(&b, sql, r->values_n, e);
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct known {
+struct member_version {
 	uint32_t id;
 	struct sqlite_library recorded; /* in group 0 */
 	struct sqlite_library latest;	/* that, or what the member has said since it changed */
@@ -28,7 +28,7 @@ struct sqlite_versions {
 	struct sqlite_library own;
 	pthread_mutex_t lock; /* guards the rest; taken before the member list's */
 	size_t known_n, used_n;
-	struct known known[MEMBER_ROWS_MAX];
+	struct member_version known[MEMBER_ROWS_MAX];
 	struct used used[SQLITE_NEEDS_MAX];
 };
 
@@ -58,7 +58,7 @@ static bool same(struct sqlite_library a, struct sqlite_library b)
 }
 
 /* Adds it if it is new. NULL: the table is full. */
-static struct known *known_of(struct sqlite_versions *v, uint32_t id)
+static struct member_version *known_of(struct sqlite_versions *v, uint32_t id)
 {
 	for (size_t i = 0; i < v->known_n; i++)
 		if (v->known[i].id == id)
@@ -83,7 +83,7 @@ static struct used *used_of(struct sqlite_versions *v, const struct sqlite_need 
 
 static struct sqlite_library library_of(struct sqlite_versions *v, uint32_t id)
 {
-	const struct known *k = known_of(v, id);
+	const struct member_version *k = known_of(v, id);
 
 	return id == v->self ? v->own : k ? k->latest : (struct sqlite_library){0};
 }
@@ -99,7 +99,7 @@ struct sqlite_library sqlite_versions_of(struct sqlite_versions *v, uint32_t id)
 void sqlite_versions_heard(struct sqlite_versions *v, uint32_t id, struct sqlite_library library)
 {
 	pthread_mutex_lock(&v->lock);
-	struct known *k = known_of(v, id);
+	struct member_version *k = known_of(v, id);
 	if (k)
 		k->latest = library;
 	pthread_mutex_unlock(&v->lock);
@@ -183,7 +183,7 @@ int sqlite_versions_row(void *versions, const struct value *values, unsigned n)
 		return ERR_CORRUPT;
 	struct sqlite_need need = need_of(fact.library, fact.what);
 	pthread_mutex_lock(&v->lock);
-	struct known *k = fact.id ? known_of(v, fact.id) : NULL;
+	struct member_version *k = fact.id ? known_of(v, fact.id) : NULL;
 	struct used *u = fact.id ? NULL : used_of(v, &need);
 	if (k && !same(k->recorded, fact.library))
 		k->recorded = k->latest = fact.library;
@@ -213,7 +213,7 @@ void sqlite_versions_write(struct sql_writer *w, const struct member_sqlite *fac
 bool sqlite_versions_unrecorded(struct sqlite_versions *v, struct member_sqlite *ret_fact)
 {
 	pthread_mutex_lock(&v->lock);
-	const struct known *k = known_of(v, v->self);
+	const struct member_version *k = known_of(v, v->self);
 	bool found = k && !same(k->recorded, v->own);
 
 	if (found)

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-static void content_done(struct content *c)
+static void content_done(struct users_content *c)
 {
 	if (c->rows)
 		sodium_memzero(c->rows, c->rows_n * sizeof *c->rows);
@@ -60,7 +60,7 @@ static bool copy_name(char *to, size_t size, const struct value *v)
 	return true;
 }
 
-struct row *users_row_of(struct content *c, struct slice name)
+struct user_row *users_row_of(struct users_content *c, struct slice name)
 {
 	for (size_t i = 0; i < c->rows_n; i++) {
 		const char *known = c->rows[i].login.account;
@@ -71,9 +71,9 @@ struct row *users_row_of(struct content *c, struct slice name)
 	return NULL;
 }
 
-static int add_user(struct content *c, const struct value *v)
+static int add_user(struct users_content *c, const struct value *v)
 {
-	struct row row = {0};
+	struct user_row row = {0};
 	bool known;
 
 	if (c->rows_n == USERS_MAX)
@@ -93,7 +93,7 @@ static int add_user(struct content *c, const struct value *v)
 	return 0;
 }
 
-static int add_keyed(struct content *c, const struct value *v)
+static int add_keyed(struct users_content *c, const struct value *v)
 {
 	struct conf_user user = {0};
 	bool known;
@@ -109,7 +109,7 @@ static int add_keyed(struct content *c, const struct value *v)
 	return 0;
 }
 
-static int add_grant(struct content *c, const struct value *v)
+static int add_grant(struct users_content *c, const struct value *v)
 {
 	struct grant g = {0};
 
@@ -124,7 +124,7 @@ static int add_grant(struct content *c, const struct value *v)
 	return 0;
 }
 
-static int add_dropped(struct content *c, const struct value *v)
+static int add_dropped(struct users_content *c, const struct value *v)
 {
 	if (!ARRAY_RESERVE(c->dropped, c->dropped_max, c->dropped_n + 1))
 		return ERR_NOMEM;
@@ -133,7 +133,7 @@ static int add_dropped(struct content *c, const struct value *v)
 
 int users_row(void *users, const struct value *v, unsigned n)
 {
-	struct content *c = &((struct users *)users)->next;
+	struct users_content *c = &((struct users *)users)->next;
 
 	if (n != 5)
 		return ERR_CORRUPT;
@@ -152,7 +152,7 @@ int users_row(void *users, const struct value *v, unsigned n)
 	return 0;
 }
 
-uint32_t users_granted_in(const struct content *c, const char *account, const char *place)
+uint32_t users_granted_in(const struct users_content *c, const char *account, const char *place)
 {
 	for (size_t i = 0; i < c->grants_n; i++) {
 		const struct grant *g = &c->grants[i];
@@ -163,7 +163,8 @@ uint32_t users_granted_in(const struct content *c, const char *account, const ch
 }
 
 /* Has the user lost a right? */
-static bool has_lost(const struct content *before, const struct content *now, const char *name)
+static bool has_lost(const struct users_content *before, const struct users_content *now,
+		     const char *name)
 {
 	for (size_t i = 0; i < before->grants_n; i++) {
 		const struct grant *g = &before->grants[i];
@@ -175,16 +176,16 @@ static bool has_lost(const struct content *before, const struct content *now, co
 	return false;
 }
 
-static bool same_grants(const struct content *a, const struct content *b)
+static bool same_grants(const struct users_content *a, const struct users_content *b)
 {
 	return a->grants_n == b->grants_n &&
 	       (a->grants_n == 0 ||
 		memcmp(a->grants, b->grants, a->grants_n * sizeof *a->grants) == 0);
 }
 
-static void swap(struct content *a, struct content *b)
+static void swap(struct users_content *a, struct users_content *b)
 {
-	struct content c = *a;
+	struct users_content c = *a;
 
 	*a = *b;
 	*b = c;
@@ -205,7 +206,7 @@ static int by_name(const void *a, const void *b)
  * was rewound shows an old state, which is ignored. */
 static void settle_keys(struct users *u, uint64_t index)
 {
-	struct content *now = &u->now, *next = &u->next;
+	struct users_content *now = &u->now, *next = &u->next;
 	bool same = next->keyed_n == now->keyed_n;
 
 	qsort(next->keyed, next->keyed_n, sizeof next->keyed[0], by_name);
@@ -234,8 +235,8 @@ void users_end(struct users *u, uint64_t index)
 	}
 	bool granted_as_before = same_grants(&u->now, &u->next);
 	for (size_t i = 0; i < u->next.rows_n; i++) {
-		struct row *row = &u->next.rows[i];
-		const struct row *old = users_row_of(&u->now, slice_str(row->login.account));
+		struct user_row *row = &u->next.rows[i];
+		const struct user_row *old = users_row_of(&u->now, slice_str(row->login.account));
 		bool same = old && old->login.version == row->login.version;
 		if (old)
 			users_keep_remembered(row, old);
@@ -249,7 +250,7 @@ void users_end(struct users *u, uint64_t index)
 	}
 	if (kept < u->now.rows_n)
 		atomic_fetch_add(&u->changes, 1);
-	struct content *old = &u->next;
+	struct users_content *old = &u->next;
 	swap(&u->now, &u->next);
 	atomic_store(&u->any_grants, u->now.grants_n > 0);
 	pthread_mutex_unlock(&u->lock);
@@ -259,7 +260,7 @@ void users_end(struct users *u, uint64_t index)
 uint64_t users_stamp(struct users *u, const char *name)
 {
 	pthread_mutex_lock(&u->lock);
-	const struct row *row = users_row_of(&u->now, slice_str(name));
+	const struct user_row *row = users_row_of(&u->now, slice_str(name));
 	uint64_t stamp = row ? row->stamp : 0;
 	pthread_mutex_unlock(&u->lock);
 	return stamp;
@@ -312,7 +313,7 @@ bool users_any_needs_password(struct users *u)
 bool users_login(struct users *u, struct slice name, struct login *ret_login)
 {
 	pthread_mutex_lock(&u->lock);
-	const struct row *row = users_row_of(&u->now, name);
+	const struct user_row *row = users_row_of(&u->now, name);
 	if (row)
 		*ret_login = row->login;
 	pthread_mutex_unlock(&u->lock);
@@ -322,7 +323,7 @@ bool users_login(struct users *u, struct slice name, struct login *ret_login)
 void users_secret(struct users *u, const char *account, struct login_secret *ret_secret)
 {
 	pthread_mutex_lock(&u->lock);
-	const struct row *row = users_row_of(&u->now, slice_str(account));
+	const struct user_row *row = users_row_of(&u->now, slice_str(account));
 	*ret_secret = row ? row->secret : (struct login_secret){0};
 	pthread_mutex_unlock(&u->lock);
 }

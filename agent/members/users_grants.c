@@ -140,7 +140,8 @@ size_t users_grants_n(struct users *u)
 
 /* --- the list --- */
 
-static struct grant global_of(const struct content *c, const char *account, enum link_role role)
+static struct grant global_of(const struct users_content *c, const char *account,
+			      enum link_role role)
 {
 	struct grant g = {.place = USERS_EVERYWHERE,
 			  .set = roles_privileges(role) |
@@ -164,7 +165,7 @@ static int in_order(const void *left, const void *right)
 struct grant *users_list_grants(struct users *u, const char *account, enum link_role role,
 				bool others, size_t *ret_n)
 {
-	struct content *c = &u->now;
+	struct users_content *c = &u->now;
 	size_t n = 0;
 
 	pthread_mutex_lock(&u->lock);

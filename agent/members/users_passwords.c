@@ -58,7 +58,7 @@ static uint64_t implied_lineage(const uint8_t *secret)
 	return lineage;
 }
 
-bool users_take_secret(struct row *row, struct slice secret)
+bool users_take_secret(struct user_row *row, struct slice secret)
 {
 	struct login *l = &row->login;
 	bool has_second = secret.n == sizeof row->secret.bytes;
@@ -78,7 +78,7 @@ bool users_take_secret(struct row *row, struct slice secret)
 
 /* --- checking --- */
 
-static bool matches(const struct row *row, unsigned which, struct slice password)
+static bool matches(const struct user_row *row, unsigned which, struct slice password)
 {
 	const struct password *p = &row->passwords[which];
 	const struct login_hashes *h = &row->login.hashes[which];
@@ -94,7 +94,7 @@ static bool matches(const struct row *row, unsigned which, struct slice password
 	return sodium_memcmp(native, h->native, sizeof native) == 0;
 }
 
-void users_keep_remembered(struct row *row, const struct row *old)
+void users_keep_remembered(struct user_row *row, const struct user_row *old)
 {
 	for (unsigned i = 0; i < row->login.passwords_n; i++) {
 		for (unsigned k = 0; k < old->login.passwords_n; k++) {
@@ -114,17 +114,17 @@ static void prove(const struct users *u, struct slice password, uint8_t *ret_pro
 }
 
 /* Leaves *ret_row unchanged if there is no such user. */
-static bool copy_row(struct users *u, struct slice name, struct row *ret_row)
+static bool copy_row(struct users *u, struct slice name, struct user_row *ret_row)
 {
 	pthread_mutex_lock(&u->lock);
-	const struct row *row = users_row_of(&u->now, name);
+	const struct user_row *row = users_row_of(&u->now, name);
 	if (row)
 		*ret_row = *row;
 	pthread_mutex_unlock(&u->lock);
 	return row != NULL;
 }
 
-static bool is_remembered(const struct users *u, const struct row *row, struct slice password)
+static bool is_remembered(const struct users *u, const struct user_row *row, struct slice password)
 {
 	uint8_t proof[32];
 	bool found = false;
@@ -137,7 +137,7 @@ static bool is_remembered(const struct users *u, const struct row *row, struct s
 }
 
 /* Checks against a copy of a row, and remembers a right password. */
-static bool check(struct users *u, struct row *copy, unsigned which, struct slice password)
+static bool check(struct users *u, struct user_row *copy, unsigned which, struct slice password)
 {
 	struct login_hashes *h = &copy->login.hashes[which];
 
@@ -150,7 +150,7 @@ static bool check(struct users *u, struct row *copy, unsigned which, struct slic
 		h->has_sha2 = true;
 	}
 	pthread_mutex_lock(&u->lock);
-	struct row *now = users_row_of(&u->now, slice_str(copy->login.account));
+	struct user_row *now = users_row_of(&u->now, slice_str(copy->login.account));
 	if (now)
 		users_keep_remembered(now, copy);
 	pthread_mutex_unlock(&u->lock);
@@ -159,7 +159,7 @@ static bool check(struct users *u, struct row *copy, unsigned which, struct slic
 
 bool users_remembers(struct users *u, struct slice name, struct slice password)
 {
-	struct row row;
+	struct user_row row;
 	bool remembered = copy_row(u, name, &row) && is_remembered(u, &row, password);
 
 	sodium_memzero(&row, sizeof row);
@@ -174,7 +174,7 @@ bool users_remembers(struct users *u, struct slice name, struct slice password)
 int users_check(struct users *u, struct slice name, struct slice password, struct login *ret_login,
 		struct err *e)
 {
-	struct row row = {.login.passwords_n = 1, .passwords = {{.hash = NOBODYS}}};
+	struct user_row row = {.login.passwords_n = 1, .passwords = {{.hash = NOBODYS}}};
 	bool found = copy_row(u, name, &row), right = is_remembered(u, &row, password);
 
 	for (unsigned i = 0; i < row.login.passwords_n && !right; i++)
@@ -189,7 +189,7 @@ int users_check(struct users *u, struct slice name, struct slice password, struc
 
 bool users_check_imported(struct users *u, struct slice name, struct slice password)
 {
-	struct row row = {0};
+	struct user_row row = {0};
 	bool right = false;
 
 	copy_row(u, name, &row);
@@ -228,7 +228,7 @@ int login_hash_take(const char *text, struct login_secret *ret_secret, struct er
 	bool from_mysql = text[0] == '*' || text[0] == '$';
 	struct login_secret secret = {
 		.n = LOGIN_SECRET_BYTES, .bytes = {LOGIN_SECRET_IMPORTED}, .exported = !from_mysql};
-	struct row row = {0};
+	struct user_row row = {0};
 
 	if (from_mysql)
 		slice_copy(slice_str(text), (char *)secret.bytes + 53, crypto_pwhash_STRBYTES);
@@ -257,7 +257,8 @@ int login_hash_take(const char *text, struct login_secret *ret_secret, struct er
 				  : "PASSWORD HASH expects a hash written by 'drover user export'");
 }
 
-static bool has_same_primary(const struct row *old, const struct row *given, struct slice password)
+static bool has_same_primary(const struct user_row *old, const struct user_row *given,
+			     struct slice password)
 {
 	const struct login_hashes *a = &old->login.hashes[0], *b = &given->login.hashes[0];
 
@@ -292,7 +293,7 @@ int login_secret_change(const struct login_secret *old, const struct login_chang
 			struct login_secret *ret_secret, struct err *e)
 {
 	const struct login_secret *given = c->given ? c->given : old;
-	struct row rows[2] = {0}, *before = &rows[0], *next = &rows[1];
+	struct user_row rows[2] = {0}, *before = &rows[0], *next = &rows[1];
 
 	if (c->retains && !old->n)
 		return my_refuse(

@@ -17,7 +17,7 @@ struct password {
 };
 
 /* A user with a password. */
-struct row {
+struct user_row {
 	struct login login;
 	struct password passwords[LOGIN_PASSWORDS]; /* as login.hashes */
 	struct login_secret secret;
@@ -26,11 +26,11 @@ struct row {
 };
 
 /* The content of the tables at one time. */
-struct content {
+struct users_content {
 	size_t keyed_n;
 	struct conf_user keyed[CONF_USERS_MAX]; /* users with a key */
 	size_t rows_n, grants_n, dropped_n, rows_max, grants_max, dropped_max;
-	struct row *rows;
+	struct user_row *rows;
 	struct grant *grants;
 	char (*dropped)[ACCOUNT_MAX];
 	bool has_token_key;
@@ -44,7 +44,7 @@ struct users {
 	uint64_t version, index;      /* of the keys: users_version(), and group 0's index then */
 	uint64_t stamps;	      /* the last stamp that was assigned */
 	atomic_uint_fast64_t changes; /* users_changes() */
-	struct content now, next;
+	struct users_content now, next;
 	uint8_t previous_token_key[LOGIN_TOKEN_KEY_BYTES];
 	uint64_t token_key_replaced_ms; /* 0: never */
 	bool seals_previous;		/* for at most USERS_TICKETS_SWITCH_MS */
@@ -52,13 +52,13 @@ struct users {
 };
 
 /* In users.c. The caller holds the lock. NULL: no such user has a password. */
-struct row *users_row_of(struct content *c, struct slice name);
+struct user_row *users_row_of(struct users_content *c, struct slice name);
 /* As users_granted(). */
-uint32_t users_granted_in(const struct content *c, const char *account, const char *place);
+uint32_t users_granted_in(const struct users_content *c, const char *account, const char *place);
 
 /* In users_passwords.c. Sets the row's hashes. false: the secret is malformed. */
-bool users_take_secret(struct row *row, struct slice secret);
+bool users_take_secret(struct user_row *row, struct slice secret);
 /* Keeps what was remembered of the passwords that both rows have. */
-void users_keep_remembered(struct row *row, const struct row *old);
+void users_keep_remembered(struct user_row *row, const struct user_row *old);
 
 #endif

@@ -26,7 +26,7 @@ struct pages {
 };
 
 /* Shared with the child, which may not allocate. */
-struct work {
+struct damage_work {
 	int error; /* errno */
 	uint32_t hits_n;
 	struct hit {
@@ -50,7 +50,7 @@ static bool is_zero(const uint8_t *p, size_t n)
 }
 
 /* A segment is filled with zeros in advance. */
-static struct pages pages_of_segment(struct work *w, int fd, uint64_t size)
+static struct pages pages_of_segment(struct damage_work *w, int fd, uint64_t size)
 {
 	uint64_t written = 0, end = size / LOG_PAGE_BYTES;
 
@@ -83,7 +83,7 @@ static struct pages pages_of_sqlite(int fd, uint64_t size, bool is_wal)
 			      .bytes = bytes};
 }
 
-static struct pages pages_of(struct work *w, const char *path, bool in_log)
+static struct pages pages_of(struct damage_work *w, const char *path, bool in_log)
 {
 	struct pages pages = {0};
 	struct stat st;
@@ -100,7 +100,7 @@ static struct pages pages_of(struct work *w, const char *path, bool in_log)
 }
 
 /* Returns whether the page has changed. Sets hit->offset to the first byte written. */
-static bool change_page(struct work *w, int fd, enum fault_kind kind, struct prng *prng,
+static bool change_page(struct damage_work *w, int fd, enum fault_kind kind, struct prng *prng,
 			struct hit *hit)
 {
 	const struct pages *p = &w->files[hit->file];
@@ -128,7 +128,7 @@ static bool change_page(struct work *w, int fd, enum fault_kind kind, struct prn
 	return w->error == 0;
 }
 
-static bool was_hit(const struct work *w, const struct hit *hit)
+static bool was_hit(const struct damage_work *w, const struct hit *hit)
 {
 	for (uint32_t i = 0; i < w->hits_n; i++)
 		if (w->hits[i].file == hit->file && w->hits[i].page_offset == hit->page_offset)
@@ -136,7 +136,7 @@ static bool was_hit(const struct work *w, const struct hit *hit)
 	return false;
 }
 
-static void change_pages(struct work *w, const glob_t *paths, const struct fault *f)
+static void change_pages(struct damage_work *w, const glob_t *paths, const struct fault *f)
 {
 	struct prng prng = {f->seed};
 	uint64_t total = 0;
@@ -186,7 +186,8 @@ static void find_files(const char *data, const char *pattern, int flags, glob_t 
 	glob(path, flags, NULL, paths);
 }
 
-static int run_child(struct work *w, const glob_t *paths, const struct fault *f, struct err *e)
+static int run_child(struct damage_work *w, const glob_t *paths, const struct fault *f,
+		     struct err *e)
 {
 	int status = 0;
 	pid_t child = fork();
@@ -222,8 +223,8 @@ int fault_damage(const struct agent_conf *conf, const struct fault *f, const cha
 	find_files(conf->data, f->in_log ? "log/*.seg" : "group-*/ns-*[0-9].db", 0, &paths);
 	if (!f->in_log)
 		find_files(conf->data, "group-*/ns-*[0-9].db-wal", GLOB_APPEND, &paths);
-	size_t bytes = sizeof(struct work) + paths.gl_pathc * sizeof(struct pages);
-	struct work *w =
+	size_t bytes = sizeof(struct damage_work) + paths.gl_pathc * sizeof(struct pages);
+	struct damage_work *w =
 		mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (w == MAP_FAILED) {
 		globfree(&paths);

@@ -11,15 +11,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct known {
+struct fault_peer {
 	uint32_t id;
 	bool is_replica;
 	char name[LINK_NAME_MAX];
 };
 
-struct rule {
+struct peer_fault_rule {
 	struct fault_rule r;
-	struct known peer; /* empty for a fault of the node itself */
+	struct fault_peer peer; /* empty for a fault of the node itself */
 	char by[LINK_NAME_MAX];
 };
 
@@ -29,9 +29,9 @@ struct faults {
 	pthread_mutex_t lock;
 	uint32_t leader;
 	uint32_t n;
-	struct rule rules[FAULT_RULES_MAX]; /* by kind, the order of their application */
+	struct peer_fault_rule rules[FAULT_RULES_MAX]; /* by kind, the order of their application */
 	uint32_t peers_n;
-	struct known peers[CONF_NODES_MAX];
+	struct fault_peer peers[CONF_NODES_MAX];
 };
 
 int faults_new(struct faults **ret_faults, const struct agent_conf *conf, struct err *e)
@@ -57,7 +57,7 @@ void faults_free(struct faults *f)
 
 /* --- lock held in all functions up to the next line --- */
 
-static const struct known *find_peer(const struct faults *f, uint32_t id)
+static const struct fault_peer *find_peer(const struct faults *f, uint32_t id)
 {
 	for (uint32_t i = 0; i < f->peers_n; i++) {
 		if (f->peers[i].id == id)
@@ -72,7 +72,7 @@ static bool is_of_node(const struct fault *fault)
 }
 
 /* Whether the rule's condition holds. */
-static bool is_met(const struct faults *f, const struct rule *r)
+static bool is_met(const struct faults *f, const struct peer_fault_rule *r)
 {
 	unsigned now = (f->leader == f->conf->id ? FAULT_WHEN_LEADS : FAULT_WHEN_FOLLOWS) |
 		       (f->leader == r->peer.id ? FAULT_WHEN_PEER_LEADS : FAULT_WHEN_PEER_FOLLOWS);
@@ -108,7 +108,7 @@ static void remove_rule(struct faults *f, uint32_t i)
 	atomic_store_explicit(&f->set, f->n, memory_order_relaxed);
 }
 
-static bool is_same(const struct rule *r, const struct fault *fault, enum fault_way way)
+static bool is_same(const struct peer_fault_rule *r, const struct fault *fault, enum fault_way way)
 {
 	const struct fault *old = &r->r.fault;
 
@@ -117,7 +117,8 @@ static bool is_same(const struct rule *r, const struct fault *fault, enum fault_
 }
 
 /* Returns the rule that the fault replaces, or a new one among those of its kind. */
-static struct rule *place_for(struct faults *f, const struct fault *fault, enum fault_way way)
+static struct peer_fault_rule *place_for(struct faults *f, const struct fault *fault,
+					 enum fault_way way)
 {
 	uint32_t at = 0;
 
@@ -135,8 +136,8 @@ static struct rule *place_for(struct faults *f, const struct fault *fault, enum 
 static void set_rule(struct faults *f, const struct fault *fault, enum fault_way way,
 		     const char *by, uint64_t now_ms)
 {
-	const struct known *peer = find_peer(f, fault->peer);
-	struct rule *r = place_for(f, fault, way);
+	const struct fault_peer *peer = find_peer(f, fault->peer);
+	struct peer_fault_rule *r = place_for(f, fault, way);
 
 	memset(r, 0, sizeof *r);
 	fault_rule_begin(&r->r, fault, way, now_ms);
@@ -147,7 +148,7 @@ static void set_rule(struct faults *f, const struct fault *fault, enum fault_way
 
 static void say_set(struct faults *f, const struct fault *fault, const char *by)
 {
-	const struct known *peer = find_peer(f, fault->peer);
+	const struct fault_peer *peer = find_peer(f, fault->peer);
 	double for_s = (double)fault->for_ms / 1000;
 	char text[200];
 
@@ -162,7 +163,7 @@ static void say_set(struct faults *f, const struct fault *fault, const char *by)
 }
 
 /* `by` removed it; NULL: its lease has expired. */
-static void say_gone(const struct rule *r, const char *by)
+static void say_gone(const struct peer_fault_rule *r, const char *by)
 {
 	unsigned long long lost = r->r.lost, count = r->r.count;
 	char text[200];
@@ -185,7 +186,7 @@ static void say_gone(const struct rule *r, const char *by)
 
 static int check_fault(const struct faults *f, const struct fault *fault, struct err *e)
 {
-	const struct known *peer = find_peer(f, fault->peer);
+	const struct fault_peer *peer = find_peer(f, fault->peer);
 
 	if (fault_forms[fault->kind].damages && !f->conf->damage_faults)
 		return err_set(
@@ -244,7 +245,7 @@ void faults_peers(struct faults *f, const struct conf_node *nodes, uint32_t n)
 	for (uint32_t i = 0; i < n && f->peers_n < CONF_NODES_MAX; i++) {
 		if (nodes[i].id == f->conf->id)
 			continue;
-		struct known *peer = &f->peers[f->peers_n++];
+		struct fault_peer *peer = &f->peers[f->peers_n++];
 		peer->id = nodes[i].id;
 		peer->is_replica = nodes[i].role == CONF_REPLICA;
 		memcpy(peer->name, nodes[i].name, sizeof peer->name);
@@ -324,7 +325,7 @@ static void pass(struct faults *f, enum fault_way way, uint32_t peer, enum fault
 	*p = (struct passage){1, {now_ms}};
 	pthread_mutex_lock(&f->lock);
 	for (uint32_t i = 0; i < f->n && p->n > 0; i++) {
-		struct rule *r = &f->rules[i];
+		struct peer_fault_rule *r = &f->rules[i];
 		if (r->peer.id == peer && r->r.way == way &&
 		    fault_rule_applies(&r->r, type, now_ms) && is_met(f, r))
 			fault_rule_apply(&r->r, size_bytes, now_ms, p);
@@ -358,7 +359,7 @@ static bool filter_rpc(void *ctx, uint32_t node_id, bool out, uint64_t *ret_due_
 	struct passage p = {1, {now_ms}};
 	pthread_mutex_lock(&f->lock);
 	for (uint32_t i = 0; i < f->n && p.n > 0; i++) {
-		struct rule *r = &f->rules[i];
+		struct peer_fault_rule *r = &f->rules[i];
 		bool cuts = r->r.fault.kind == FAULT_CUT || r->r.fault.kind == FAULT_FLAP;
 		bool delays = out && r->r.fault.kind == FAULT_DELAY;
 		if ((cuts || delays) && r->r.fault.types == 0 && r->peer.id == node_id &&
@@ -380,7 +381,7 @@ void faults_overflowed(struct faults *f, uint32_t peer)
 {
 	pthread_mutex_lock(&f->lock);
 	for (uint32_t i = 0; i < f->n; i++) {
-		struct rule *r = &f->rules[i];
+		struct peer_fault_rule *r = &f->rules[i];
 		if (r->peer.id != peer || !fault_forms[r->r.fault.kind].holds)
 			continue;
 		r->r.lost++;
@@ -395,7 +396,7 @@ bool faults_applies(struct faults *f, enum fault_kind kind, uint64_t now_ms)
 
 	pthread_mutex_lock(&f->lock);
 	for (uint32_t i = 0; i < f->n; i++) {
-		const struct rule *r = &f->rules[i];
+		const struct peer_fault_rule *r = &f->rules[i];
 		applies |= r->r.fault.kind == kind && now_ms < r->r.until_ms && is_met(f, r);
 	}
 	pthread_mutex_unlock(&f->lock);
@@ -408,7 +409,7 @@ bool faults_strikes(struct faults *f, enum fault_kind kind, uint64_t now_ms, int
 
 	pthread_mutex_lock(&f->lock);
 	for (uint32_t i = 0; i < f->n && !strikes; i++) {
-		struct rule *r = &f->rules[i];
+		struct peer_fault_rule *r = &f->rules[i];
 		if (r->r.fault.kind != kind || now_ms >= r->r.until_ms || !is_met(f, r))
 			continue;
 		if (fault_forms[kind].unit == FAULT_COUNT &&
@@ -439,8 +440,8 @@ void faults_tick(struct faults *f, uint64_t now_ms)
 }
 
 /* The row of a cut that differs only in direction. */
-static struct fault_state *other_way(struct fault_state *states, size_t n, const struct rule *r,
-				     uint64_t left_ms)
+static struct fault_state *other_way(struct fault_state *states, size_t n,
+				     const struct peer_fault_rule *r, uint64_t left_ms)
 {
 	for (size_t i = 0; i < n && r->r.fault.kind == FAULT_CUT; i++) {
 		if (states[i].fault.kind == FAULT_CUT && states[i].fault.peer == r->peer.id &&
@@ -458,7 +459,7 @@ size_t faults_list(struct faults *f, struct fault_state *ret_states, uint64_t no
 		return 0;
 	pthread_mutex_lock(&f->lock);
 	for (uint32_t i = 0; i < f->n; i++) {
-		const struct rule *r = &f->rules[i];
+		const struct peer_fault_rule *r = &f->rules[i];
 		if (now_ms >= r->r.until_ms)
 			continue;
 		uint64_t left_ms = r->r.until_ms - now_ms;

@@ -11,8 +11,8 @@
 /* How often the thread checks whether the faults have ended. */
 #define LOOK_MS 100
 
-struct held {
-	struct held *next;
+struct outbox_frame {
+	struct outbox_frame *next;
 	struct link *link; /* a reference */
 	uint64_t at_ms;
 	size_t size_bytes;
@@ -28,7 +28,7 @@ struct outbox {
 	pthread_cond_t wake;
 	pthread_t thread;
 	bool runs, stop;
-	struct held *first; /* ordered by time, then by arrival */
+	struct outbox_frame *first; /* ordered by time, then by arrival */
 	uint32_t n;
 	size_t size_bytes;
 };
@@ -46,7 +46,7 @@ int outbox_new(struct outbox **ret_outbox, struct faults *faults, struct err *e)
 	return 0;
 }
 
-static void held_free(struct held *h)
+static void held_free(struct outbox_frame *h)
 {
 	for (size_t i = 0; i < h->blobs_n; i++)
 		blob_unref(h->blobs[i]);
@@ -66,7 +66,7 @@ void outbox_free(struct outbox *o)
 	if (o->runs)
 		pthread_join(o->thread, NULL);
 	while (o->first) {
-		struct held *h = o->first;
+		struct outbox_frame *h = o->first;
 		o->first = h->next;
 		held_free(h);
 	}
@@ -83,28 +83,28 @@ static int send_now(struct link *l, uint8_t frame, struct slice head, struct blo
 }
 
 /* Lock held: removes the messages that are due, in order; all if there are no faults any more. */
-static struct held *take_due(struct outbox *o, uint64_t now_ms)
+static struct outbox_frame *take_due(struct outbox *o, uint64_t now_ms)
 {
 	bool all = !faults_any(o->faults);
-	struct held *due = o->first, **end = &o->first;
+	struct outbox_frame *due = o->first, **end = &o->first;
 
 	while (*end && (all || (*end)->at_ms <= now_ms)) {
 		o->n--;
 		o->size_bytes -= (*end)->size_bytes;
 		end = &(*end)->next;
 	}
-	struct held *rest = *end;
+	struct outbox_frame *rest = *end;
 	*end = NULL;
 	due = end == &o->first ? NULL : due;
 	o->first = rest;
 	return due;
 }
 
-static void send_due(struct held *due)
+static void send_due(struct outbox_frame *due)
 {
 	link_hold();
 	while (due) {
-		struct held *h = due;
+		struct outbox_frame *h = due;
 		due = h->next;
 		/* If the link is full or has ended, the message is lost, as on a network. */
 		(void)send_now(h->link, h->frame, slice_of(h->head, h->head_n), h->blobs,
@@ -121,7 +121,7 @@ static void *run(void *arg)
 	pthread_mutex_lock(&o->lock);
 	while (!o->stop) {
 		uint64_t now_ms = clock_mono_ms(), until_ms = now_ms + LOOK_MS;
-		struct held *due = take_due(o, now_ms);
+		struct outbox_frame *due = take_due(o, now_ms);
 		if (due) {
 			pthread_mutex_unlock(&o->lock);
 			send_due(due);
@@ -140,18 +140,18 @@ static void *run(void *arg)
 	return NULL;
 }
 
-static struct held *held_new(struct link *l, uint8_t frame, struct slice head,
-			     struct blob *const *blobs, size_t blobs_n, uint64_t at_ms)
+static struct outbox_frame *held_new(struct link *l, uint8_t frame, struct slice head,
+				     struct blob *const *blobs, size_t blobs_n, uint64_t at_ms)
 {
-	struct held *h = malloc(sizeof *h + head.n);
+	struct outbox_frame *h = malloc(sizeof *h + head.n);
 
 	if (!h)
 		return NULL;
-	*h = (struct held){.at_ms = at_ms,
-			   .size_bytes = sizeof *h + head.n,
-			   .frame = frame,
-			   .head_n = head.n,
-			   .blobs = blobs_n ? calloc(blobs_n, sizeof *h->blobs) : NULL};
+	*h = (struct outbox_frame){.at_ms = at_ms,
+				   .size_bytes = sizeof *h + head.n,
+				   .frame = frame,
+				   .head_n = head.n,
+				   .blobs = blobs_n ? calloc(blobs_n, sizeof *h->blobs) : NULL};
 	if (blobs_n && !h->blobs) {
 		free(h);
 		return NULL;
@@ -167,10 +167,10 @@ static struct held *held_new(struct link *l, uint8_t frame, struct slice head,
 }
 
 /* False: the queue is full. */
-static bool hold(struct outbox *o, struct held *h)
+static bool hold(struct outbox *o, struct outbox_frame *h)
 {
 	pthread_mutex_lock(&o->lock);
-	struct held **at = &o->first;
+	struct outbox_frame **at = &o->first;
 	if (!o->runs)
 		o->runs = !o->stop && thread_start(&o->thread, "outbox", run, o) == 0;
 	bool fits = o->runs && o->n < OUTBOX_MESSAGES_MAX &&
@@ -211,7 +211,7 @@ int outbox_send(struct outbox *o, struct link *l, enum fault_type type, uint8_t 
 		}
 		/* The clock has whole milliseconds only, so add one to make sure that the delay is
 		 * not too short. */
-		struct held *h = held_new(l, frame, head, blobs, blobs_n, p.at_ms[i] + 1);
+		struct outbox_frame *h = held_new(l, frame, head, blobs, blobs_n, p.at_ms[i] + 1);
 		if (!h || !hold(o, h)) {
 			if (h)
 				held_free(h);

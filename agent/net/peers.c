@@ -117,7 +117,7 @@ static void lane_closed(void *ctx, struct link *l, const struct err *why)
 
 /* After hosts have moved, either agent.ini or the cluster may have the newer address, so they are
  * tried in turns. Whichever node answers must prove its identity. */
-static const char *address_of(struct peer *peer)
+static const char *address_of(struct net_peer *peer)
 {
 	const struct agent_conf *conf = peer->all->conf;
 	bool other = peer->dials++ % 4 > 1; /* counts the dials of both lanes */
@@ -131,7 +131,7 @@ static const char *address_of(struct peer *peer)
 
 static void lane_dial(struct lane *lane, uint64_t now_ms)
 {
-	struct peer *peer = lane->peer;
+	struct net_peer *peer = lane->peer;
 	struct peers *p = peer->all;
 	struct link_events ev = {
 		.opened = lane_opened, .frame = lane_frame, .closed = lane_closed, .ctx = lane};
@@ -153,8 +153,8 @@ static void lane_dial(struct lane *lane, uint64_t now_ms)
 
 static void free_gone(struct peers *p)
 {
-	for (struct peer **at = &p->gone; *at;) {
-		struct peer *peer = *at;
+	for (struct net_peer **at = &p->gone; *at;) {
+		struct net_peer *peer = *at;
 		if (peer->links > 0) {
 			at = &peer->next_gone;
 			continue;
@@ -177,7 +177,7 @@ void peers_tick(struct peers *p, uint64_t now_ms)
 	pthread_mutex_unlock(&p->lock);
 }
 
-struct peer *peers_find(struct peers *p, uint32_t id)
+struct net_peer *peers_find(struct peers *p, uint32_t id)
 {
 	for (uint32_t i = 0; i < p->n; i++) {
 		if (p->row[i]->node.id == id)
@@ -187,7 +187,7 @@ struct peer *peers_find(struct peers *p, uint32_t id)
 }
 
 /* Lock held. If more than PEER_STANDING_SILENT is required, the peer must announce itself first. */
-static bool is_admitted(const struct peers *p, const struct peer *peer)
+static bool is_admitted(const struct peers *p, const struct net_peer *peer)
 {
 	return (peer->heard_on ? peer->standing : PEER_STANDING_SILENT) >= p->least_standing;
 }
@@ -197,7 +197,7 @@ struct link *peers_link(struct peers *p, uint32_t id, enum link_purpose purpose)
 	struct link *l = NULL;
 
 	pthread_mutex_lock(&p->lock);
-	struct peer *to = peers_find(p, id);
+	struct net_peer *to = peers_find(p, id);
 	struct lane *lane = !to ? NULL : purpose == LINK_BULK ? &to->bulk : &to->fast;
 	if (lane && lane->up && lane->link && is_admitted(p, to))
 		l = link_ref(lane->link);
@@ -208,7 +208,7 @@ struct link *peers_link(struct peers *p, uint32_t id, enum link_purpose purpose)
 bool peers_up(struct peers *p, uint32_t peer)
 {
 	pthread_mutex_lock(&p->lock);
-	struct peer *to = peers_find(p, peer);
+	struct net_peer *to = peers_find(p, peer);
 	bool up = to && to->fast.up;
 	pthread_mutex_unlock(&p->lock);
 	return up;
@@ -224,7 +224,7 @@ void peers_require(struct peers *p, unsigned least_standing)
 bool peers_standing(struct peers *p, uint32_t peer, unsigned *ret_standing)
 {
 	pthread_mutex_lock(&p->lock);
-	const struct peer *from = peers_find(p, peer);
+	const struct net_peer *from = peers_find(p, peer);
 	bool heard = from && from->heard_on;
 	if (heard)
 		*ret_standing = from->standing;
@@ -244,7 +244,7 @@ static void add_lane(const struct lane *lane, struct peer_state *s)
 }
 
 /* Lock held. */
-static uint64_t sustained_rtt_us(const struct peer *peer)
+static uint64_t sustained_rtt_us(const struct net_peer *peer)
 {
 	uint64_t least = peer->rtt_us;
 
@@ -261,7 +261,7 @@ uint32_t peers_list(struct peers *p, struct peer_state *ret_states)
 	uint64_t now_ms = clock_mono_ms();
 	uint32_t n = p->n;
 	for (uint32_t i = 0; i < n; i++) {
-		const struct peer *peer = p->row[i];
+		const struct net_peer *peer = p->row[i];
 		bool good = peer->rtt_ms != 0 && now_ms < peer->rtt_ms + RTT_GOOD_MS;
 		ret_states[i] = (struct peer_state){
 			.id = peer->node.id,
@@ -385,9 +385,9 @@ static bool same_node(const struct conf_node *a, const struct conf_node *b)
 	       memcmp(a->key, b->key, LINK_KEY_BYTES) == 0;
 }
 
-static struct peer *peer_new(struct peers *p, const struct conf_node *node)
+static struct net_peer *peer_new(struct peers *p, const struct conf_node *node)
 {
-	struct peer *peer = calloc(1, sizeof *peer);
+	struct net_peer *peer = calloc(1, sizeof *peer);
 
 	if (!peer)
 		return NULL;
@@ -400,7 +400,7 @@ static struct peer *peer_new(struct peers *p, const struct conf_node *node)
 	return peer;
 }
 
-static void part_from(struct peers *p, struct peer *peer)
+static void part_from(struct peers *p, struct net_peer *peer)
 {
 	peer->gone = true;
 	peer->next_gone = p->gone;
@@ -413,7 +413,7 @@ static void part_from(struct peers *p, struct peer *peer)
 
 int peers_set(struct peers *p, const struct conf_node *nodes, uint32_t n, struct err *e)
 {
-	struct peer *row[CONF_NODES_MAX] = {NULL};
+	struct net_peer *row[CONF_NODES_MAX] = {NULL};
 	uint32_t row_n = 0;
 	bool ok = true;
 
@@ -423,7 +423,7 @@ int peers_set(struct peers *p, const struct conf_node *nodes, uint32_t n, struct
 		if (nodes[i].id == p->self || nodes[i].role == CONF_REPLICA ||
 		    agent_conf_is_replica(p->conf))
 			continue;
-		struct peer *peer = peers_find(p, nodes[i].id);
+		struct net_peer *peer = peers_find(p, nodes[i].id);
 		if (!peer || !same_node(&peer->node, &nodes[i]))
 			peer = peer_new(p, &nodes[i]);
 		row[row_n++] = peer;
@@ -465,7 +465,7 @@ void peers_free(struct peers *p)
 	while (p->n > 0)
 		free(p->row[--p->n]);
 	while (p->gone) {
-		struct peer *peer = p->gone;
+		struct net_peer *peer = p->gone;
 		p->gone = peer->next_gone;
 		free(peer);
 	}

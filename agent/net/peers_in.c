@@ -16,7 +16,7 @@ static void answer_ping(struct peers *p, uint32_t peer, struct slice body)
 }
 
 /* Lock held. */
-static void record_round_trip(struct peer *peer, uint64_t sent_us, uint64_t now_us)
+static void record_round_trip(struct net_peer *peer, uint64_t sent_us, uint64_t now_us)
 {
 	peer->rtt_us = now_us - sent_us;
 	peer->rtt_ms = now_us / 1000;
@@ -38,7 +38,7 @@ static void take_pong(struct peers *p, uint32_t peer, struct slice body)
 	if (sent_us > now_us)
 		return;
 	pthread_mutex_lock(&p->lock);
-	struct peer *from = peers_find(p, peer);
+	struct net_peer *from = peers_find(p, peer);
 	if (from)
 		record_round_trip(from, sent_us, now_us);
 	pthread_mutex_unlock(&p->lock);
@@ -111,7 +111,7 @@ static void in_frame(void *ctx, struct link *l, uint8_t type, struct slice body)
 	bool passed = !says && (!faults_any(p->ev.faults) ||
 				faults_passes(p->ev.faults, FAULT_IN, from, clock_mono_ms()));
 	pthread_mutex_lock(&p->lock);
-	struct peer *peer = peers_find(p, from);
+	struct net_peer *peer = peers_find(p, from);
 	bool known = peer != NULL;
 	if (known && link_purpose_of(l) == LINK_FAST) {
 		peer->heard_on = l;
@@ -167,7 +167,7 @@ static void in_closed(void *ctx, struct link *l, const struct err *why)
 		return;
 	}
 	pthread_mutex_lock(&p->lock);
-	struct peer *peer = peers_find(p, link_peer(l)->node_id);
+	struct net_peer *peer = peers_find(p, link_peer(l)->node_id);
 	if (peer && peer->heard_on == l)
 		peer->heard_on = NULL;
 	bool down = peer && !peer->fast.up;

@@ -9,11 +9,11 @@
 
 #include <pthread.h>
 
-struct peer;
+struct net_peer;
 
 /* One of a peer's two outgoing links. */
 struct lane {
-	struct peer *peer;
+	struct net_peer *peer;
 	enum link_purpose purpose;
 	struct link *link; /* a reference; NULL: must be dialed */
 	bool up;
@@ -23,7 +23,7 @@ struct lane {
 };
 
 /* Freed when it is no longer a peer and its links' last callbacks have returned. */
-struct peer {
+struct net_peer {
 	struct peers *all;
 	struct conf_node node; /* never changes: a new address makes a new peer */
 	struct lane fast, bulk;
@@ -31,7 +31,7 @@ struct peer {
 	bool gone;
 	unsigned dials;
 	unsigned links; /* dialed links whose `closed` callback has not returned yet */
-	struct peer *next_gone;
+	struct net_peer *next_gone;
 	uint64_t heard_ms; /* monotonic; 0: never */
 	enum peer_end end;
 	uint64_t received_bytes;
@@ -53,14 +53,14 @@ struct peers {
 	struct listener *listener;
 	pthread_mutex_t lock; /* guards all below except the limit */
 	uint32_t n;
-	struct peer *row[CONF_NODES_MAX];
-	struct peer *gone; /* removed peers; freed when their links have ended */
+	struct net_peer *row[CONF_NODES_MAX];
+	struct net_peer *gone; /* removed peers; freed when their links have ended */
 	unsigned least_standing;
 	struct log_limit bad_limit;
 };
 
 /* Lock held. NULL: there is no such peer. */
-struct peer *peers_find(struct peers *p, uint32_t id);
+struct net_peer *peers_find(struct peers *p, uint32_t id);
 /* Returns a reference to the open link; NULL if there is none, or if it may not be used. */
 struct link *peers_link(struct peers *p, uint32_t id, enum link_purpose purpose);
 

@@ -30,7 +30,7 @@ struct comparison {
 };
 
 /* One comparison of all groups. */
-struct round {
+struct comparison_round {
 	struct comparison *c;
 	struct client *client;
 	uint64_t term;
@@ -65,13 +65,13 @@ static uint64_t leading_term(const struct comparison *c)
 	return v.role == RAFT_LEADER && v.ready && !c->stop ? v.term : 0;
 }
 
-static bool is_active(const struct round *r)
+static bool is_active(const struct comparison_round *r)
 {
 	return leading_term(r->c) == r->term;
 }
 
-static int call(struct round *r, uint32_t node, unsigned method, const uint64_t *arguments,
-		size_t n, struct buf *ret_body)
+static int call(struct comparison_round *r, uint32_t node, unsigned method,
+		const uint64_t *arguments, size_t n, struct buf *ret_body)
 {
 	uint8_t bytes[32];
 	struct buf request = {.data = bytes, .cap = sizeof bytes, .max = sizeof bytes};
@@ -83,7 +83,7 @@ static int call(struct round *r, uint32_t node, unsigned method, const uint64_t 
 }
 
 /* Returns the barrier's index; 0: the group accepts no writes. */
-static uint64_t put_barrier(struct round *r, uint32_t group)
+static uint64_t put_barrier(struct comparison_round *r, uint32_t group)
 {
 	uint64_t until_ms = clock_mono_ms() + r->patience_ms, index = 0;
 
@@ -101,7 +101,7 @@ static uint64_t put_barrier(struct round *r, uint32_t group)
 	return index;
 }
 
-static void collect(struct round *r, size_t i, uint32_t group, uint64_t index)
+static void collect(struct comparison_round *r, size_t i, uint32_t group, uint64_t index)
 {
 	uint64_t begun_ms = clock_mono_ms(), until_ms = begun_ms + r->patience_ms;
 	struct digest_vote *vote = &r->votes[i];
@@ -123,7 +123,7 @@ static void collect(struct round *r, size_t i, uint32_t group, uint64_t index)
 }
 
 /* Afterwards this node knows of every change to group 0 that any other node has applied. */
-static void await_meta(struct round *r)
+static void await_meta(struct comparison_round *r)
 {
 	struct service *svc = r->c->svc;
 	struct core_view v;
@@ -133,7 +133,7 @@ static void await_meta(struct round *r)
 		sleep_ms(r->c, POLL_MS);
 }
 
-static void compare_namespace(struct round *r, const char *name)
+static void compare_namespace(struct comparison_round *r, const char *name)
 {
 	const char *table = digest_vote_generated(r->votes, r->n, name);
 
@@ -144,7 +144,7 @@ static void compare_namespace(struct round *r, const char *name)
 
 /* Digests are listed by name, and a name can be dropped and reused. So only namespaces that existed
  * during the whole round are compared, among members that have passed its barrier in group 0. */
-static void compare_group(struct round *r, uint32_t group)
+static void compare_group(struct comparison_round *r, uint32_t group)
 {
 	uint64_t index = put_barrier(r, group);
 	char name[SQL_NAMESPACE_MAX];
@@ -168,7 +168,7 @@ static void compare_group(struct round *r, uint32_t group)
 	}
 }
 
-static int begin(struct round *r)
+static int begin(struct comparison_round *r)
 {
 	struct service *svc = r->c->svc;
 	struct client_node nodes[CLIENT_NODES_MAX];
@@ -192,7 +192,7 @@ static int begin(struct round *r)
 	return client_new(&r->client, &o, NULL);
 }
 
-static void store(const struct round *r, uint64_t took_ms)
+static void store(const struct comparison_round *r, uint64_t took_ms)
 {
 	json_t *last = comparison_result_get(r->c->svc);
 	json_t *diverged = json_object(), *missing = json_array();
@@ -256,7 +256,7 @@ static bool is_due(struct service *svc)
 static void compare(struct comparison *c, uint64_t term)
 {
 	uint64_t begun_ms = clock_mono_ms(), every_ms = comparison_result_every_ms(c->svc);
-	struct round *r = calloc(1, sizeof *r);
+	struct comparison_round *r = calloc(1, sizeof *r);
 
 	if (!r)
 		return;

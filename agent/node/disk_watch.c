@@ -24,12 +24,12 @@
 #define RESERVE_AGAIN_MS 600000		/* after a failure to make it despite free space */
 
 /* They depend on the size of the disk, which may change. All but the first are usable space. */
-struct limits {
+struct disk_limits {
 	int64_t reserve_bytes;
 	int64_t scarce_bytes, tight_bytes;
 };
 
-struct watch {
+struct disk_watcher {
 	struct service *service;
 	struct disk_budget *budget;
 	bool tight, low;
@@ -44,7 +44,7 @@ static int64_t least(int64_t a, int64_t b)
 
 /* The reserve takes an eighth of a small disk, or up to a quarter if the log's next segment would
  * leave too little of it. */
-static struct limits limits_of(const struct agent_conf *conf)
+static struct disk_limits limits_of(const struct agent_conf *conf)
 {
 	int64_t disk = INT64_MAX, fixed = LOW_OVER_BYTES + (int64_t)conf->segment_bytes;
 	struct statvfs fs;
@@ -53,10 +53,10 @@ static struct limits limits_of(const struct agent_conf *conf)
 		disk = (int64_t)(fs.f_blocks * fs.f_frsize);
 	int64_t most = disk / 8 > 2 * fixed ? disk / 8 : least(2 * fixed, disk / 4);
 	int64_t scarce = least(SCARCE_BYTES, disk / 8);
-	return (struct limits){.reserve_bytes =
-				       least((int64_t)conf->reserve_bytes, most >> 20 << 20),
-			       .scarce_bytes = scarce,
-			       .tight_bytes = scarce / 4};
+	return (struct disk_limits){.reserve_bytes =
+					    least((int64_t)conf->reserve_bytes, most >> 20 << 20),
+				    .scarce_bytes = scarce,
+				    .tight_bytes = scarce / 4};
 }
 
 void disk_watch_begin(const struct agent_conf *conf)
@@ -99,7 +99,7 @@ static int64_t usable_of(const struct disk_budget *b, int64_t left)
 }
 
 /* Also follows a change of its size. The node works without it. */
-static void keep_reserve(struct watch *w, const struct limits *l, int64_t usable)
+static void keep_reserve(struct disk_watcher *w, const struct disk_limits *l, int64_t usable)
 {
 	const char *dir = w->service->conf->data;
 	int64_t held = (int64_t)disk_reserve_held(dir, RESERVE);
@@ -115,7 +115,7 @@ static void keep_reserve(struct watch *w, const struct limits *l, int64_t usable
 		w->reserve_ms = clock_mono_ms() + RESERVE_AGAIN_MS;
 }
 
-static void follow_tight(struct watch *w, const struct limits *l)
+static void follow_tight(struct disk_watcher *w, const struct disk_limits *l)
 {
 	struct service *svc = w->service;
 	int64_t left = free_bytes(svc), usable = usable_of(w->budget, left);
@@ -135,7 +135,7 @@ static void follow_tight(struct watch *w, const struct limits *l)
 	wal_set_disk_tight(svc->wal, w->tight);
 }
 
-static void follow_low(struct watch *w, int64_t left)
+static void follow_low(struct disk_watcher *w, int64_t left)
 {
 	const char *dir = w->service->conf->data;
 	bool low = left < (w->low ? LOW_OVER_BYTES : DISK_LOW_BYTES);
@@ -176,7 +176,7 @@ static bool are_voters_tight(struct service *svc, int64_t *ret_bytes)
 	return tight > 0 && voters - tight <= voters / 2;
 }
 
-static void publish(struct watch *w, const struct limits *l, int64_t left)
+static void publish(struct disk_watcher *w, const struct disk_limits *l, int64_t left)
 {
 	struct disk_budget *b = w->budget;
 	int64_t voters_bytes;
@@ -196,11 +196,11 @@ static void publish(struct watch *w, const struct limits *l, int64_t left)
 	b->measured = true;
 }
 
-static void look(struct watch *w)
+static void look(struct disk_watcher *w)
 {
 	struct service *svc = w->service;
 	const char *dir = svc->conf->data;
-	struct limits l = limits_of(svc->conf);
+	struct disk_limits l = limits_of(svc->conf);
 
 	if (disk_faults_full()) {
 		follow_low(w, 0);
@@ -218,7 +218,7 @@ static void look(struct watch *w)
 
 static void *watch(void *arg)
 {
-	struct watch *w = arg;
+	struct disk_watcher *w = arg;
 
 	for (;;) {
 		if (w->budget->usable_bytes < PLENTY_BYTES)
@@ -232,13 +232,13 @@ static void *watch(void *arg)
 
 int disk_watch_run(struct service *svc, struct err *e)
 {
-	static struct watch w; /* a process has one node */
+	static struct disk_watcher w; /* a process has one node */
 
-	w = (struct watch){.service = svc,
-			   .budget = &svc->executors->budget,
-			   .tight = svc->conf->reserve_bytes &&
-				    disk_reserve_held(svc->conf->data, RESERVE) == 0,
-			   .enough_ms = clock_mono_ms()};
+	w = (struct disk_watcher){.service = svc,
+				  .budget = &svc->executors->budget,
+				  .tight = svc->conf->reserve_bytes &&
+					   disk_reserve_held(svc->conf->data, RESERVE) == 0,
+				  .enough_ms = clock_mono_ms()};
 	w.budget->stop_bytes = LOW_OVER_BYTES;
 	w.budget->log_bytes = (int64_t)svc->conf->segment_bytes;
 	look(&w);

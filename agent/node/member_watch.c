@@ -20,7 +20,7 @@ static const unsigned patience[LIVENESS_KINDS] = {
 	[LIVENESS_NOT_FOLLOWING] = 5, [LIVENESS_NEVER_HEARD] = 30,
 };
 
-struct round {
+struct watch_round {
 	struct service *service;
 	uint64_t now_ms;
 	bool in_minority;
@@ -29,7 +29,7 @@ struct round {
 	size_t peers_n, neighbours_n;
 };
 
-static const struct peer_state *peer_of(const struct round *r, uint32_t id)
+static const struct peer_state *peer_of(const struct watch_round *r, uint32_t id)
 {
 	for (size_t i = 0; i < r->peers_n; i++)
 		if (r->peers[i].id == id)
@@ -37,7 +37,7 @@ static const struct peer_state *peer_of(const struct round *r, uint32_t id)
 	return NULL;
 }
 
-static bool is_in_minority(const struct round *r, const struct member_row *rows, size_t n)
+static bool is_in_minority(const struct watch_round *r, const struct member_row *rows, size_t n)
 {
 	unsigned voters = 0, heard = 0;
 
@@ -51,8 +51,8 @@ static bool is_in_minority(const struct round *r, const struct member_row *rows,
 	return heard <= voters / 2;
 }
 
-static void record(const struct round *r, const struct member_row *row, struct watched_member *m,
-		   enum liveness liveness)
+static void record(const struct watch_round *r, const struct member_row *row,
+		   struct watched_member *m, enum liveness liveness)
 {
 	bool absent = liveness_is_absent(liveness);
 	struct liveness_line l = {.liveness = liveness,
@@ -83,7 +83,7 @@ static enum liveness liveness_of_peer(const struct peer_state *peer)
 	return peer->end == PEER_END_UNREACHABLE ? LIVENESS_HOST_LOST : LIVENESS_SILENT;
 }
 
-static bool has_source(const struct round *r, uint32_t replica)
+static bool has_source(const struct watch_round *r, uint32_t replica)
 {
 	for (size_t i = 0; i < r->neighbours_n; i++) {
 		const struct peer_state *peer = peer_of(r, r->neighbours[i].id);
@@ -105,7 +105,7 @@ static void on_response(void *ctx, int status, struct slice body)
 		atomic_store(&m->responded, true);
 }
 
-static enum liveness liveness_of_replica(const struct round *r, const struct member_row *row,
+static enum liveness liveness_of_replica(const struct watch_round *r, const struct member_row *row,
 					 struct watched_member *m)
 {
 	struct err e;
@@ -119,7 +119,8 @@ static enum liveness liveness_of_replica(const struct round *r, const struct mem
 	return LIVENESS_NOT_FOLLOWING;
 }
 
-static void watch(const struct round *r, const struct member_row *row, struct watched_member *m)
+static void watch(const struct watch_round *r, const struct member_row *row,
+		  struct watched_member *m)
 {
 	const struct peer_state *peer = peer_of(r, row->id);
 	enum liveness liveness = peer ? liveness_of_peer(peer) : liveness_of_replica(r, row, m);
@@ -143,7 +144,7 @@ static struct watched_member *find(struct member_watch *w, uint32_t id)
 }
 
 /* A replica watches only those that have followed it, since it is often offline itself. */
-static bool is_to_watch(const struct round *r, const struct member_row *row)
+static bool is_to_watch(const struct watch_round *r, const struct member_row *row)
 {
 	const struct service *svc = r->service;
 
@@ -154,7 +155,7 @@ static bool is_to_watch(const struct round *r, const struct member_row *row)
 
 void member_watch_round(struct member_watch *w, struct service *svc)
 {
-	struct round r = {.service = svc, .now_ms = clock_mono_ms()};
+	struct watch_round r = {.service = svc, .now_ms = clock_mono_ms()};
 	struct member_row *rows;
 	size_t n;
 

@@ -15,7 +15,7 @@
 #define IDLE_US 1000000u /* how often the setting is read between passes */
 
 /* The position of a pass; all zero at its start. */
-struct pass {
+struct scrub_pass {
 	size_t source;
 	bool incomplete; /* something could not be read */
 	struct wal_scrub log;
@@ -29,7 +29,7 @@ struct scrub {
 	pthread_cond_t wake;
 	bool stop;
 
-	struct pass pass;
+	struct scrub_pass pass;
 	bool in_pass;
 	uint64_t next_pass_ms;
 	uint64_t rate_bytes; /* the setting, as last seen */
@@ -38,10 +38,10 @@ struct scrub {
 
 /* Verifies about STEP_BYTES more, adds what it has read to *bytes, and sets *ret_done at the
  * source's end. It advances even if it fails. ERR_CORRUPT: it has found and reported damage. */
-typedef int scrub_source(struct service *svc, struct pass *pass, uint64_t *bytes, bool *ret_done,
-			 struct err *e);
+typedef int scrub_source(struct service *svc, struct scrub_pass *pass, uint64_t *bytes,
+			 bool *ret_done, struct err *e);
 
-static int scrub_log(struct service *svc, struct pass *pass, uint64_t *bytes, bool *ret_done,
+static int scrub_log(struct service *svc, struct scrub_pass *pass, uint64_t *bytes, bool *ret_done,
 		     struct err *e)
 {
 	int rc = wal_scrub(svc->wal, &pass->log, STEP_BYTES, bytes, e);
@@ -50,8 +50,8 @@ static int scrub_log(struct service *svc, struct pass *pass, uint64_t *bytes, bo
 	return rc;
 }
 
-static int scrub_databases(struct service *svc, struct pass *pass, uint64_t *bytes, bool *ret_done,
-			   struct err *e)
+static int scrub_databases(struct service *svc, struct scrub_pass *pass, uint64_t *bytes,
+			   bool *ret_done, struct err *e)
 {
 	int rc = database_scrub_step(&pass->databases, svc, STEP_BYTES, bytes, e);
 
@@ -74,7 +74,7 @@ static uint64_t step(struct scrub *s)
 	if (rate_bytes == 0 || (!s->in_pass && clock_mono_ms() < s->next_pass_ms))
 		return IDLE_US;
 	if (!s->in_pass) {
-		s->pass = (struct pass){0};
+		s->pass = (struct scrub_pass){0};
 		s->next_pass_ms = clock_mono_ms() + SCRUB_EVERY_MS;
 	}
 	int rc = sources[s->pass.source](s->service, &s->pass, &bytes, &done, &e);

@@ -36,7 +36,7 @@ static void put_equalities(struct emit *m, const struct scope *scope, const stru
 	}
 }
 
-void access_describe_scan(struct emit *m, const struct scan *s)
+void access_describe_scan(struct emit *m, const struct access_scan *s)
 {
 	const struct scope_table *tables = s->scope->tables;
 	const struct ast *where = ast_find(m->statement, AST_WHERE);

@@ -18,7 +18,7 @@
 #include "agent/planner/expr/scope.h"
 
 /* The clauses that choose a statement's rows. Each term begins with a space and its keyword. */
-struct scan {
+struct access_scan {
 	const struct scope *scope;
 	const struct term *from, *where;
 	/* ORDER BY and LIMIT, if they apply to the tables' rows, and the items that they may name.
@@ -27,7 +27,7 @@ struct scan {
 };
 
 /* These fill m->next. Call them when the whole statement is resolved. */
-void access_describe_scan(struct emit *m, const struct scan *s);
+void access_describe_scan(struct emit *m, const struct access_scan *s);
 void access_describe_insert(struct emit *m, const struct catalog_table *t);
 
 #endif

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 /* The rows of these tables are used, unlike those of a table that is only described or defined. */
-static void visit(struct walk *w, const struct ast *x)
+static void visit(struct auth_walk *w, const struct ast *x)
 {
 	w->opens = true;
 	authorize_visit(w, x);
@@ -15,20 +15,20 @@ static void visit(struct walk *w, const struct ast *x)
 }
 
 /* For the tables that are children of `x`. */
-static void require_any(const struct walk *w, const struct ast *x, uint32_t privileges)
+static void require_any(const struct auth_walk *w, const struct ast *x, uint32_t privileges)
 {
-	struct walk any = *w;
+	struct auth_walk any = *w;
 
 	any.flags = PERMISSION_ANY;
 	authorize_require_tables(&any, x, privileges);
 }
 
 /* On the table of the trigger that `x` names. */
-static void require_for_trigger(const struct walk *w, const struct ast *x, uint32_t privileges)
+static void require_for_trigger(const struct auth_walk *w, const struct ast *x, uint32_t privileges)
 {
 	const struct catalog *c = authorize_catalog(w, x);
 	struct slice name = c ? per_user_trigger(w->m, c, x->text, false) : x->text;
-	struct walk there = *w;
+	struct auth_walk there = *w;
 
 	there.database = authorize_database(w, x);
 	for (uint32_t i = 0; c && i < c->triggers_n; i++)
@@ -49,10 +49,10 @@ static bool sets_row(const struct ast *x)
 	return false;
 }
 
-static void create_trigger(const struct walk *outer, const struct ast *x)
+static void create_trigger(const struct auth_walk *outer, const struct ast *x)
 {
 	const struct ast *table = ast_find(x, AST_TABLE);
-	struct walk w = *outer;
+	struct auth_walk w = *outer;
 
 	w.database = authorize_database(&w, x);
 	w.database = authorize_database(&w, table);
@@ -66,7 +66,7 @@ static void create_trigger(const struct walk *outer, const struct ast *x)
 	visit(&w, x);
 }
 
-static void create_table(struct walk *w, const struct ast *x)
+static void create_table(struct auth_walk *w, const struct ast *x)
 {
 	const struct ast *table = ast_find(x, AST_TABLE);
 	bool fills =
@@ -84,13 +84,13 @@ static void create_table(struct walk *w, const struct ast *x)
 			visit(w, part);
 }
 
-static void rename_table(struct walk *w, const struct ast *from, const struct ast *to)
+static void rename_table(struct auth_walk *w, const struct ast *from, const struct ast *to)
 {
 	authorize_require(w, from, PRIVILEGE_ALTER | PRIVILEGE_DROP);
 	authorize_require(w, to, PRIVILEGE_CREATE | PRIVILEGE_INSERT);
 }
 
-static void alter_table(struct walk *w, const struct ast *x)
+static void alter_table(struct auth_walk *w, const struct ast *x)
 {
 	const struct ast *table = ast_find(x, AST_TABLE);
 
@@ -104,7 +104,7 @@ static void alter_table(struct walk *w, const struct ast *x)
 	}
 }
 
-static void drop_objects(struct walk *w, const struct ast *x)
+static void drop_objects(struct auth_walk *w, const struct ast *x)
 {
 	bool routine = x->word == W_PROCEDURE || x->word == W_FUNCTION;
 
@@ -123,7 +123,7 @@ static void drop_objects(struct walk *w, const struct ast *x)
 }
 
 /* false: the statement changes no definition. */
-static bool define(struct walk *w, const struct ast *x)
+static bool define(struct auth_walk *w, const struct ast *x)
 {
 	bool replaces = x->flags & (AST_F_OR_REPLACE | AST_F_ALTER);
 
@@ -176,7 +176,7 @@ static bool define(struct walk *w, const struct ast *x)
 	return true;
 }
 
-static void describe(const struct walk *w, const struct ast *x)
+static void describe(const struct auth_walk *w, const struct ast *x)
 {
 	bool compat = w->m->c->session->variables->defaults.compat;
 
@@ -186,9 +186,9 @@ static void describe(const struct walk *w, const struct ast *x)
 			(compat ? PRIVILEGE_INSERT | PRIVILEGE_UPDATE | PRIVILEGE_REFERENCES : 0u));
 }
 
-static void show_table(const struct walk *w, const struct ast *x, const struct ast *object)
+static void show_table(const struct auth_walk *w, const struct ast *x, const struct ast *object)
 {
-	struct walk of_view = *w;
+	struct auth_walk of_view = *w;
 
 	require_any(w, x, PRIVILEGES_ALL);
 	const struct catalog *c = object ? authorize_catalog(w, object) : NULL;
@@ -199,10 +199,10 @@ static void show_table(const struct walk *w, const struct ast *x, const struct a
 }
 
 /* Any privilege on the database shows all its definitions, except those of views. */
-static void show_definition(const struct walk *w, const struct ast *x, enum word what)
+static void show_definition(const struct auth_walk *w, const struct ast *x, enum word what)
 {
 	const struct ast *object = ast_find(x, AST_TABLE);
-	struct walk any = *w;
+	struct auth_walk any = *w;
 
 	any.flags = PERMISSION_ANY;
 	any.database = authorize_database(w, object);
@@ -216,7 +216,7 @@ static void show_definition(const struct walk *w, const struct ast *x, enum word
 		authorize_require_on(&any, slice_str(""), PRIVILEGES_ALL);
 }
 
-static void show(struct walk *w, const struct ast *x)
+static void show(struct auth_walk *w, const struct ast *x)
 {
 	const struct ast *unit = ast_find(x, AST_UNIT), *where = ast_find(x, AST_WHERE),
 			 *like = ast_find(x, AST_LIKE);
@@ -242,7 +242,7 @@ static void flush(struct emit *m)
 			    "this operation; in drover, grant LOCK TABLES ON *.*");
 }
 
-static bool statement(struct walk *w, const struct ast *x)
+static bool statement(struct auth_walk *w, const struct ast *x)
 {
 	switch (x->kind) {
 	case AST_INSERT:
@@ -288,9 +288,9 @@ static bool statement(struct walk *w, const struct ast *x)
 
 void authorize_statement(struct emit *m, const struct ast *x)
 {
-	struct walk w = {.m = m,
-			 .a = emit_memory(m, sizeof *w.a),
-			 .database = slice_str(m->c->session->database)};
+	struct auth_walk w = {.m = m,
+			      .a = emit_memory(m, sizeof *w.a),
+			      .database = slice_str(m->c->session->database)};
 
 	if (!w.a)
 		return;

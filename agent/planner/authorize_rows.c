@@ -9,7 +9,7 @@ struct enclosing {
 	const struct ast *from; /* of a query, outside of that clause */
 };
 
-void authorize_require_tables(const struct walk *w, const struct ast *x, uint32_t privileges)
+void authorize_require_tables(const struct auth_walk *w, const struct ast *x, uint32_t privileges)
 {
 	for (x = x ? x->first : NULL; x; x = x->next)
 		if (x->kind == AST_TABLE)
@@ -20,7 +20,7 @@ void authorize_require_tables(const struct walk *w, const struct ast *x, uint32_
 
 /* --- names --- */
 
-static bool is_cte(const struct walk *w, const struct ast *table)
+static bool is_cte(const struct auth_walk *w, const struct ast *table)
 {
 	for (const struct enclosing *e = w->enclosing; e && !ast_find(table, AST_QUALIFIER);
 	     e = e->outer)
@@ -40,7 +40,7 @@ static bool is_called(const struct ast *table, struct slice name)
 }
 
 /* `in_doubt` is the result if the table's columns are not known. */
-static bool has_column(const struct walk *w, const struct ast *table, const struct ast *column,
+static bool has_column(const struct auth_walk *w, const struct ast *table, const struct ast *column,
 		       bool in_doubt)
 {
 	const struct ast *qualifier = ast_find(column, AST_QUALIFIER);
@@ -54,7 +54,7 @@ static bool has_column(const struct walk *w, const struct ast *table, const stru
 	return my_table_column(&t->table, column->text) != UINT32_MAX;
 }
 
-static bool is_in_from(const struct walk *w, const struct ast *from, const struct ast *column)
+static bool is_in_from(const struct auth_walk *w, const struct ast *from, const struct ast *column)
 {
 	for (const struct ast *x = from ? from->first : NULL; x; x = x->next)
 		if (x->kind == AST_JOIN ? is_in_from(w, x, column)
@@ -63,18 +63,18 @@ static bool is_in_from(const struct walk *w, const struct ast *from, const struc
 	return false;
 }
 
-static void require_of_row(const struct walk *w, const struct ast *column, uint32_t privileges)
+static void require_of_row(const struct auth_walk *w, const struct ast *column, uint32_t privileges)
 {
 	const struct ast *row = w->row.n ? ast_find(column, AST_QUALIFIER) : NULL;
 
 	if (row && (slice_is(row->text, "NEW") || slice_is(row->text, "OLD"))) {
-		struct walk own = *w;
+		struct auth_walk own = *w;
 		own.flags |= PERMISSION_OF_DEFINER;
 		authorize_require_on(&own, w->row, privileges);
 	}
 }
 
-static void visit_column(struct walk *w, const struct ast *column)
+static void visit_column(struct auth_walk *w, const struct ast *column)
 {
 	bool is_local = w->stored; /* it may be a variable, or belong to a subquery */
 
@@ -95,7 +95,7 @@ static void visit_column(struct walk *w, const struct ast *column)
 
 /* --- changes --- */
 
-static bool is_changed(const struct walk *w, const struct ast *change, const struct ast *table)
+static bool is_changed(const struct auth_walk *w, const struct ast *change, const struct ast *table)
 {
 	const struct ast *list =
 		ast_find(change, change->kind == AST_UPDATE ? AST_SET : AST_TARGETS);
@@ -108,8 +108,8 @@ static bool is_changed(const struct walk *w, const struct ast *change, const str
 	return !list;
 }
 
-static void require_changed(const struct walk *w, const struct ast *change, const struct ast *from,
-			    uint32_t privileges)
+static void require_changed(const struct auth_walk *w, const struct ast *change,
+			    const struct ast *from, uint32_t privileges)
 {
 	for (const struct ast *x = from->first; x; x = x->next)
 		if (x->kind == AST_JOIN)
@@ -129,7 +129,7 @@ static uint32_t privileges_of(const struct ast *x)
 	       (ast_find(x, AST_UPSERT) ? PRIVILEGE_UPDATE | PRIVILEGE_SELECT : 0u);
 }
 
-static void visit_change(struct walk *w, const struct ast *x)
+static void visit_change(struct auth_walk *w, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
 	bool joins =
@@ -163,7 +163,7 @@ static bool is_locked(const struct ast *lock, const struct ast *table)
 
 /* For the tables of one FROM, not those of its subqueries. After a UNION, it is that of the last
  * query. */
-static void require_locked(const struct walk *w, const struct ast *lock, const struct ast *x)
+static void require_locked(const struct auth_walk *w, const struct ast *lock, const struct ast *x)
 {
 	const struct ast *last_query = NULL;
 
@@ -184,10 +184,10 @@ static void require_locked(const struct walk *w, const struct ast *lock, const s
 }
 
 /* The permissions of stored objects stay as they were when these were created. */
-static void visit_lock(const struct walk *w, const struct ast *query, const struct ast *lock)
+static void visit_lock(const struct auth_walk *w, const struct ast *query, const struct ast *lock)
 {
 	const struct ast *whole = w->m->statement;
-	struct walk any = *w;
+	struct auth_walk any = *w;
 
 	if (lock->word != W_UPDATE || w->stored || whole->kind == AST_EXPLAIN ||
 	    whole->kind == AST_CREATE_VIEW || whole->kind == AST_EVENT)
@@ -198,7 +198,7 @@ static void visit_lock(const struct walk *w, const struct ast *query, const stru
 	require_locked(&any, lock, query);
 }
 
-static void visit_statement(struct walk *w, const struct ast *x)
+static void visit_statement(struct auth_walk *w, const struct ast *x)
 {
 	const struct ast *with = ast_find(x, AST_WITH), *from = ast_find(x, AST_FROM);
 	struct enclosing e = {.outer = w->enclosing, .ctes = with ? with->first : NULL};
@@ -221,7 +221,7 @@ static void visit_statement(struct walk *w, const struct ast *x)
 	w->enclosing = e.outer;
 }
 
-void authorize_visit(struct walk *w, const struct ast *x)
+void authorize_visit(struct auth_walk *w, const struct ast *x)
 {
 	const struct ast *child = x->first;
 
@@ -255,7 +255,7 @@ void authorize_visit(struct walk *w, const struct ast *x)
 		authorize_note_call(w, x);
 		break;
 	case AST_REFERENCES: { /* earlier releases did not ask for REFERENCES */
-		struct walk any = *w;
+		struct auth_walk any = *w;
 		any.flags |= PERMISSION_ANY;
 		any.opens = false;
 		any.database = w->defined_in;

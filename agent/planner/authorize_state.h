@@ -25,7 +25,7 @@ struct authorization {
 	bool exempt;	 /* it names a table that needs no privileges */
 };
 
-struct walk {
+struct auth_walk {
 	struct emit *m;
 	struct authorization *a;
 	struct slice database;	     /* of names without one */
@@ -44,18 +44,18 @@ struct walk {
 /* --- authorize_uses.c. `x` names an object, perhaps with its database. --- */
 
 /* NULL: there is none, or it has to be loaded (m->waits). */
-const struct catalog *authorize_catalog(const struct walk *w, const struct ast *x);
-struct slice authorize_database(const struct walk *w, const struct ast *x);
-void authorize_require(const struct walk *w, const struct ast *x, uint32_t privileges);
+const struct catalog *authorize_catalog(const struct auth_walk *w, const struct ast *x);
+struct slice authorize_database(const struct auth_walk *w, const struct ast *x);
+void authorize_require(const struct auth_walk *w, const struct ast *x, uint32_t privileges);
 /* For a table of w->database, or with an empty name for all of it. */
-void authorize_require_on(const struct walk *w, struct slice table, uint32_t privileges);
-void authorize_note_call(const struct walk *w, const struct ast *x);
+void authorize_require_on(const struct auth_walk *w, struct slice table, uint32_t privileges);
+void authorize_note_call(const struct auth_walk *w, const struct ast *x);
 
 /* --- authorize_rows.c --- */
 
 /* Requires what the queries and changes in the tree need. */
-void authorize_visit(struct walk *w, const struct ast *x);
+void authorize_visit(struct auth_walk *w, const struct ast *x);
 /* For the tables that are children of `x`, also through joins. */
-void authorize_require_tables(const struct walk *w, const struct ast *x, uint32_t privileges);
+void authorize_require_tables(const struct auth_walk *w, const struct ast *x, uint32_t privileges);
 
 #endif

@@ -24,14 +24,14 @@ static bool is_virtual(struct slice database)
 	return slice_is(database, "information_schema") || slice_is(database, "system");
 }
 
-struct slice authorize_database(const struct walk *w, const struct ast *x)
+struct slice authorize_database(const struct auth_walk *w, const struct ast *x)
 {
 	const struct ast *qualifier = x ? ast_find(x, AST_QUALIFIER) : NULL;
 
 	return qualifier && qualifier->text.n ? qualifier->text : w->database;
 }
 
-const struct catalog *authorize_catalog(const struct walk *w, const struct ast *x)
+const struct catalog *authorize_catalog(const struct auth_walk *w, const struct ast *x)
 {
 	struct slice name = authorize_database(w, x);
 	struct emit *m = w->m;
@@ -64,7 +64,7 @@ static bool is_same(const struct use *a, const struct use *b)
 
 /* Returns the link to an equal use, or the empty one where it belongs. The bits of a hash choose
  * the path, which keeps the tree balanced. */
-static struct use **find(const struct walk *w, const struct use *use)
+static struct use **find(const struct auth_walk *w, const struct use *use)
 {
 	const struct permission *r = &use->r;
 	uint32_t path = crc32c(crc32c(0, r->database.p, r->database.n), r->object.p, r->object.n);
@@ -77,7 +77,8 @@ static struct use **find(const struct walk *w, const struct use *use)
 	return at;
 }
 
-static void add(const struct walk *w, struct slice object, uint32_t privileges, enum word routine)
+static void add(const struct auth_walk *w, struct slice object, uint32_t privileges,
+		enum word routine)
 {
 	struct emit *m = w->m;
 	struct use use = {.r = {privileges, w->flags, w->database, object, w->view, w->definers},
@@ -108,7 +109,7 @@ static void add(const struct walk *w, struct slice object, uint32_t privileges, 
 	}
 }
 
-void authorize_require_on(const struct walk *w, struct slice table, uint32_t privileges)
+void authorize_require_on(const struct auth_walk *w, struct slice table, uint32_t privileges)
 {
 	if (privileges & ~w->ignored)
 		add(w, table, privileges & ~w->ignored, 0);
@@ -116,7 +117,7 @@ void authorize_require_on(const struct walk *w, struct slice table, uint32_t pri
 
 /* Whether a table that a view or function names can have become part of the plan. A function that
  * the session runs may name others, which are checked then. */
-static bool is_planned(const struct walk *w, struct slice table)
+static bool is_planned(const struct auth_walk *w, struct slice table)
 {
 	if (!my_name_eq(w->database, running_in(w->m)) && !plan_source(w->m->d, w->database))
 		return false;
@@ -124,9 +125,9 @@ static bool is_planned(const struct walk *w, struct slice table)
 	return c && (catalog_table(c, table) || per_user_is(c, table));
 }
 
-void authorize_require(const struct walk *w, const struct ast *x, uint32_t privileges)
+void authorize_require(const struct auth_walk *w, const struct ast *x, uint32_t privileges)
 {
-	struct walk there = *w;
+	struct auth_walk there = *w;
 
 	if (!x)
 		return;
@@ -142,9 +143,9 @@ void authorize_require(const struct walk *w, const struct ast *x, uint32_t privi
 		authorize_require_on(&there, x->text, privileges);
 }
 
-void authorize_note_call(const struct walk *w, const struct ast *x)
+void authorize_note_call(const struct auth_walk *w, const struct ast *x)
 {
-	struct walk there = *w;
+	struct auth_walk there = *w;
 
 	there.database = authorize_database(w, x);
 	add(&there, x->text, 0, x->kind == AST_INVOKE ? W_PROCEDURE : W_FUNCTION);
@@ -152,7 +153,7 @@ void authorize_note_call(const struct walk *w, const struct ast *x)
 
 /* --- stored objects --- */
 
-static void enter(struct walk *w, const struct attributes *a)
+static void enter(struct auth_walk *w, const struct attributes *a)
 {
 	struct emit *m = w->m;
 	size_t at = m->out->len;
@@ -164,7 +165,7 @@ static void enter(struct walk *w, const struct attributes *a)
 	w->definers = emit_take(m, at);
 }
 
-static void open_view(struct walk *w, const struct catalog_table *t, uint32_t privileges)
+static void open_view(struct auth_walk *w, const struct catalog_table *t, uint32_t privileges)
 {
 	struct slice text;
 	const char *check;
@@ -189,7 +190,7 @@ static void open_view(struct walk *w, const struct catalog_table *t, uint32_t pr
 		authorize_visit(w, query);
 }
 
-static void open_routine(struct walk *w, const struct definition *d)
+static void open_routine(struct auth_walk *w, const struct definition *d)
 {
 	struct emit *m = w->m;
 	struct slice text;
@@ -225,12 +226,12 @@ static void check_explained(struct emit *m, const struct use *u, bool is_view)
 static void open_all(struct emit *m, struct authorization *a)
 {
 	for (const struct use *u = a->first; u && emit_ok(m); u = u->next) {
-		struct walk w = {.m = m,
-				 .a = a,
-				 .database = u->r.database,
-				 .view = u->r.view,
-				 .definers = u->r.definers,
-				 .flags = u->r.flags};
+		struct auth_walk w = {.m = m,
+				      .a = a,
+				      .database = u->r.database,
+				      .view = u->r.view,
+				      .definers = u->r.definers,
+				      .flags = u->r.flags};
 		bool here = my_name_eq(w.database, running_in(m)) || plan_source(m->d, w.database);
 		const struct catalog *c = (u->routine ? a->calls_stored : u->opens && here)
 						  ? authorize_catalog(&w, NULL)
@@ -267,7 +268,7 @@ static struct slice encode(struct emit *m, const struct authorization *a)
 
 void authorize_planned(struct emit *m)
 {
-	struct walk w = {.m = m, .a = m->authorization, .database = running_in(m)};
+	struct auth_walk w = {.m = m, .a = m->authorization, .database = running_in(m)};
 	struct plan *d = m->d;
 
 	if (!w.a || !w.a->first || !emit_ok(m))
@@ -333,11 +334,11 @@ bool authorize_trigger(struct emit *m, struct slice table, const struct trigger 
 {
 	struct authorization a = {
 		.last = &a.first, .calls_stored = true, .in_trigger = true, .deferred = true};
-	struct walk w = {.m = m,
-			 .a = &a,
-			 .database = emit_keep(m, running_in(m)),
-			 .flags = PERMISSION_OF_DEFINER,
-			 .row = table};
+	struct auth_walk w = {.m = m,
+			      .a = &a,
+			      .database = emit_keep(m, running_in(m)),
+			      .flags = PERMISSION_OF_DEFINER,
+			      .row = table};
 
 	if (!m->c->session->applications)
 		return false;

@@ -9,12 +9,12 @@
 #include "common/sqlite/sql_reads.h"
 
 /* The result's rows, as values of the form (number, table, check, condition, type, text). */
-struct report {
+struct admin_report {
 	struct emit *m;
 	unsigned rows_n;
 	struct slice name; /* of the current table, with its database */
-	struct check {
-		struct check *next;
+	struct table_check {
+		struct table_check *next;
 		const struct catalog_table *table;
 		unsigned number; /* from 1 */
 		unsigned source; /* plan_source() */
@@ -98,7 +98,8 @@ static void checksum_tables(struct emit *m, const struct ast *x)
 }
 
 /* `text` with p NULL: the check's finding. */
-static void add_row(struct report *r, enum condition condition, const char *type, struct slice text)
+static void add_row(struct admin_report *r, enum condition condition, const char *type,
+		    struct slice text)
 {
 	emit_printf(r->m, "%s(%u,", r->rows_n ? "," : "", r->rows_n);
 	emit_text(r->m, r->name);
@@ -107,7 +108,7 @@ static void add_row(struct report *r, enum condition condition, const char *type
 	r->rows_n++;
 }
 
-static void add_missing(struct report *r)
+static void add_missing(struct admin_report *r)
 {
 	size_t at = r->m->out->len;
 
@@ -116,7 +117,7 @@ static void add_missing(struct report *r)
 	add_row(r, ALWAYS, "status", slice_str("Operation failed"));
 }
 
-static void warn_of_substitute(struct report *r, const struct catalog_table *t)
+static void warn_of_substitute(struct admin_report *r, const struct catalog_table *t)
 {
 	struct emit *m = r->m;
 	const struct my_column *c = t->ours ? collate_substituted(&t->table) : NULL;
@@ -132,7 +133,8 @@ static void warn_of_substitute(struct report *r, const struct catalog_table *t)
 }
 
 /* A view has no rows of its own. MySQL checks that its query is still valid. */
-static void check_view(struct report *r, const struct catalog *c, const struct catalog_table *view)
+static void check_view(struct admin_report *r, const struct catalog *c,
+		       const struct catalog_table *view)
 {
 	struct err why = {0};
 
@@ -147,23 +149,24 @@ static void check_view(struct report *r, const struct catalog *c, const struct c
 	}
 }
 
-static unsigned check_of(struct report *r, const struct catalog *c, const struct catalog_table *t)
+static unsigned check_of(struct admin_report *r, const struct catalog *c,
+			 const struct catalog_table *t)
 {
-	for (const struct check *k = r->checks; k; k = k->next)
+	for (const struct table_check *k = r->checks; k; k = k->next)
 		if (k->table == t)
 			return k->number;
-	struct check *k = emit_memory(r->m, sizeof *k);
+	struct table_check *k = emit_memory(r->m, sizeof *k);
 	if (!k)
 		return 0;
-	*k = (struct check){.next = r->checks,
-			    .table = t,
-			    .number = r->checks ? r->checks->number + 1 : 1,
-			    .source = plan_source(r->m->d, slice_str(c->database))};
+	*k = (struct table_check){.next = r->checks,
+				  .table = t,
+				  .number = r->checks ? r->checks->number + 1 : 1,
+				  .source = plan_source(r->m->d, slice_str(c->database))};
 	r->checks = k;
 	return k->number;
 }
 
-static void check_table(struct report *r, const struct catalog *c, struct slice name)
+static void check_table(struct admin_report *r, const struct catalog *c, struct slice name)
 {
 	const struct catalog_table *t = per_user_table(r->m, c, name);
 
@@ -189,7 +192,7 @@ static void check_table(struct report *r, const struct catalog *c, struct slice 
 	add_row(r, IF_DAMAGED, "error", slice_str("Corrupt"));
 }
 
-static void report_table(struct report *r, enum word verb, const struct ast *name)
+static void report_table(struct admin_report *r, enum word verb, const struct ast *name)
 {
 	struct emit *m = r->m;
 	const struct ast *qualifier = ast_find(name, AST_QUALIFIER);
@@ -211,10 +214,10 @@ static void report_table(struct report *r, enum word verb, const struct ast *nam
 		add_row(r, ALWAYS, "status", slice_str("OK"));
 }
 
-static void put_findings(const struct report *r)
+static void put_findings(const struct admin_report *r)
 {
 	emit_put(r->m, ",findings(k,finding) AS MATERIALIZED (VALUES(0,NULL)");
-	for (const struct check *k = r->checks; k; k = k->next) {
+	for (const struct table_check *k = r->checks; k; k = k->next) {
 		emit_printf(r->m, ",(%u," SQL_CHECK_TABLE "('", k->number);
 		if (k->source)
 			emit_printf(r->m, SQL_SOURCE_BARE, k->source);
@@ -227,7 +230,7 @@ static void put_findings(const struct report *r)
 
 static void report_tables(struct emit *m, const struct ast *x)
 {
-	struct report r = {.m = m};
+	struct admin_report r = {.m = m};
 
 	emit_put(m, "WITH report(n,name,k,needs,type,message) AS (VALUES");
 	for (const struct ast *t = x->first; t && t->kind == AST_TABLE && emit_ok(m); t = t->next)

@@ -69,8 +69,8 @@ struct plan_session {
 	bool describes;
 	const struct param *params; /* with which a prepared statement is executed */
 	uint32_t params_n;
-	const struct results *results; /* of stored functions: routine/results.h */
-	const struct frame *frame;     /* of the routine whose statement it is; NULL: none */
+	const struct results *results;	   /* of stored functions: routine/results.h */
+	const struct routine_frame *frame; /* of the routine whose statement it is; NULL: none */
 	bool dynamic; /* it comes from PREPARE, and sees no variables of the routine */
 	const struct table_set
 		*vanished; /* databases that an earlier attempt found missing, or NULL */

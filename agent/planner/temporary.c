@@ -7,8 +7,8 @@
 #include <strings.h>
 
 /* The queries of WITH, whose names hide tables. */
-struct known {
-	const struct known *before;
+struct cte_name {
+	const struct cte_name *before;
 	struct slice name;
 };
 
@@ -94,7 +94,7 @@ static void invent(struct emit *m, struct ast *table)
 
 /* --- queries --- */
 
-static bool is_known(const struct known *k, const struct ast *table)
+static bool is_known(const struct cte_name *k, const struct ast *table)
 {
 	if (ast_find(table, AST_QUALIFIER))
 		return false;
@@ -103,9 +103,9 @@ static bool is_known(const struct known *k, const struct ast *table)
 	return k != NULL;
 }
 
-static void walk(struct emit *m, struct ast *x, const struct known *known);
+static void walk(struct emit *m, struct ast *x, const struct cte_name *known);
 
-static void walk_all(struct emit *m, struct ast *first, const struct known *known)
+static void walk_all(struct emit *m, struct ast *first, const struct cte_name *known)
 {
 	for (; first; first = first->next)
 		walk(m, first, known);
@@ -113,13 +113,13 @@ static void walk_all(struct emit *m, struct ast *first, const struct known *know
 
 /* The children behind `cte`, which know it. */
 static void walk_with(struct emit *m, struct ast *cte, bool recursive, struct ast *rest,
-		      const struct known *known)
+		      const struct cte_name *known)
 {
 	if (!cte) {
 		walk_all(m, rest, known);
 		return;
 	}
-	const struct known k = {.before = known, .name = cte->text};
+	const struct cte_name k = {.before = known, .name = cte->text};
 	walk_all(m, cte->first, recursive ? &k : known);
 	walk_with(m, cte->next, recursive, rest, &k);
 }
@@ -138,7 +138,7 @@ static bool is_alias(const struct ast *x, struct slice name)
 	return false;
 }
 
-static void walk(struct emit *m, struct ast *x, const struct known *known)
+static void walk(struct emit *m, struct ast *x, const struct cte_name *known)
 {
 	if (x->kind == AST_TABLE) {
 		if (!is_known(known, x) && !resolve(m, x))

@@ -8,12 +8,12 @@
 #define PASS_MS 1000
 #define AFTER_FAILURE_MS 60000
 
-static struct store *store_of(const struct conversion *c, const struct service *svc)
+static struct store *store_of(const struct repair_conversion *c, const struct service *svc)
 {
 	return executor_store(svc->executors->of[c->group]);
 }
 
-static void report_failure(struct conversion *c, struct service *svc, const struct err *e)
+static void report_failure(struct repair_conversion *c, struct service *svc, const struct err *e)
 {
 	static struct log_limit limit;
 	char name[SQL_NAMESPACE_MAX];
@@ -30,7 +30,7 @@ static void report_failure(struct conversion *c, struct service *svc, const stru
 }
 
 /* Begins the next file of the pass. false: the pass is over. */
-static bool begin_next(struct conversion *c, struct service *svc, struct crosscheck *checks)
+static bool begin_next(struct repair_conversion *c, struct service *svc, struct crosscheck *checks)
 {
 	for (; c->group < svc->groups_n; c->group++, c->ns = 0) {
 		for (struct copy_status copy = {.ns = c->ns};
@@ -49,7 +49,7 @@ static bool begin_next(struct conversion *c, struct service *svc, struct crossch
 	return false;
 }
 
-void conversion_step(struct conversion *c, struct service *svc, struct crosscheck *checks,
+void conversion_step(struct repair_conversion *c, struct service *svc, struct crosscheck *checks,
 		     uint64_t *deadline_ms)
 {
 	uint64_t now_ms = clock_mono_ms();
@@ -67,5 +67,6 @@ void conversion_step(struct conversion *c, struct service *svc, struct crosschec
 	}
 	if (!c->has_failed)
 		problem_gone(svc->problems, PROBLEM_NO_CHECKSUMS, 0);
-	*c = (struct conversion){.again_ms = now_ms + (c->has_failed ? AFTER_FAILURE_MS : PASS_MS)};
+	*c = (struct repair_conversion){.again_ms = now_ms +
+						    (c->has_failed ? AFTER_FAILURE_MS : PASS_MS)};
 }

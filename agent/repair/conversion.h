@@ -12,7 +12,7 @@
 #include "agent/repair/crosscheck.h"
 
 /* Initially all zero. */
-struct conversion {
+struct repair_conversion {
 	uint32_t group;
 	uint64_t ns; /* the last one that was begun; 0: the pass is at the group's beginning */
 	bool running, has_failed;
@@ -20,7 +20,7 @@ struct conversion {
 };
 
 /* `checks` has one for each group. Lowers *deadline_ms while a file is being converted. */
-void conversion_step(struct conversion *c, struct service *svc, struct crosscheck *checks,
+void conversion_step(struct repair_conversion *c, struct service *svc, struct crosscheck *checks,
 		     uint64_t *deadline_ms);
 
 #endif

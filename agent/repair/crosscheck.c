@@ -15,7 +15,7 @@
 #define PAUSE_FIRST_MS 60000
 #define PAUSE_MAX_MS 3600000
 
-struct round {
+struct crosscheck_round {
 	struct crosscheck *c;
 	struct service *svc;
 	uint32_t group;
@@ -43,7 +43,7 @@ static void finish(struct crosscheck *c)
 }
 
 /* It may fail for a moment, while a namespace has no name on this node. */
-static void begin(struct round *r, uint64_t index)
+static void begin(struct crosscheck_round *r, uint64_t index)
 {
 	struct crosscheck *c = r->c;
 	bool self_votes;
@@ -103,7 +103,7 @@ static bool collect(struct crosscheck *c, const struct repair_context *context, 
 	return true;
 }
 
-static void note_difference(struct round *r, uint64_t ns, bool proven)
+static void note_difference(struct crosscheck_round *r, uint64_t ns, bool proven)
 {
 	struct damage d = {.kind = DAMAGE_DIFFERS, .proven = proven};
 
@@ -113,7 +113,8 @@ static void note_difference(struct round *r, uint64_t ns, bool proven)
 }
 
 /* Returns the other voters that have this node's digest, a bit for each. */
-static unsigned judge_copy(struct round *r, const struct copy_status *copy, const char *name)
+static unsigned judge_copy(struct crosscheck_round *r, const struct copy_status *copy,
+			   const char *name)
 {
 	struct crosscheck *c = r->c;
 	struct digest_verdict v = digest_vote_judge_copy(c->votes, c->n + 1, c->n, name, copy->ns);
@@ -130,7 +131,7 @@ static unsigned judge_copy(struct round *r, const struct copy_status *copy, cons
 }
 
 /* A voter omits the namespaces that it knows to be dropped, so this node must know as much. */
-static bool knows_drops(const struct round *r)
+static bool knows_drops(const struct crosscheck_round *r)
 {
 	uint64_t applied = executor_applied(r->svc->executors->of[META_GROUP]);
 
@@ -140,7 +141,7 @@ static bool knows_drops(const struct round *r)
 	return true;
 }
 
-static void judge(struct round *r)
+static void judge(struct crosscheck_round *r)
 {
 	struct crosscheck *c = r->c;
 	char name[SQL_NAMESPACE_MAX];
@@ -184,8 +185,8 @@ static void request_barrier(struct crosscheck *c, const struct repair_context *c
 void crosscheck_step(struct crosscheck *c, const struct repair_context *context, uint32_t group,
 		     uint64_t *deadline_ms)
 {
-	struct round r = {c, context->svc, group,
-			  executor_store(context->svc->executors->of[group])};
+	struct crosscheck_round r = {c, context->svc, group,
+				     executor_store(context->svc->executors->of[group])};
 	uint64_t newest = atomic_load(&c->newest), now_ms = clock_mono_ms();
 	unsigned awaited = 0;
 

@@ -9,14 +9,14 @@
 static const enum problem_kind kinds[] = {PROBLEM_DAMAGED, PROBLEM_DIVERGED, PROBLEM_SUSPECT};
 #define KINDS (sizeof kinds / sizeof *kinds)
 
-struct finding {
+struct damage_finding {
 	uint32_t group;
 	struct copy_status copy;
 	char name[SQL_NAMESPACE_MAX];
 };
 
 /* For a loop over the damaged copies. *f is all zero at first. */
-static bool next_finding(struct service *svc, struct finding *f)
+static bool next_finding(struct service *svc, struct damage_finding *f)
 {
 	for (; f->group < svc->groups_n; f->group++, f->copy.ns = 0) {
 		struct executor *executor = svc->executors->of[f->group];
@@ -36,7 +36,7 @@ json_t *damage_report_names(struct service *svc)
 {
 	json_t *names = json_array();
 
-	for (struct finding f = {0}; next_finding(svc, &f);)
+	for (struct damage_finding f = {0}; next_finding(svc, &f);)
 		json_array_append_new(names, json_string(f.name));
 	return names;
 }
@@ -46,7 +46,8 @@ bool damage_report_news(struct service *svc, uint32_t group)
 	struct store *store = executor_store(svc->executors->of[group]);
 	bool any = false;
 
-	for (struct finding f = {.group = group}; next_finding(svc, &f) && f.group == group;) {
+	for (struct damage_finding f = {.group = group};
+	     next_finding(svc, &f) && f.group == group;) {
 		if (!store_take_finding(store, f.copy.ns))
 			continue;
 		log_error("event", "found damage in namespace %s: %s", f.name, f.copy.damage.text);
@@ -55,8 +56,8 @@ bool damage_report_news(struct service *svc, uint32_t group)
 	return any;
 }
 
-static void put_remedy(const struct service *svc, const struct mender *m, const struct finding *f,
-		       char ret_text[PROBLEM_TEXT_MAX])
+static void put_remedy(const struct service *svc, const struct mender *m,
+		       const struct damage_finding *f, char ret_text[PROBLEM_TEXT_MAX])
 {
 	const char *node = svc->conf->name;
 	enum mender_hold hold = mender_hold_of(svc, &f->copy);
@@ -100,7 +101,7 @@ static void put_remedy(const struct service *svc, const struct mender *m, const 
 			"leave the node running: it is fetching an intact copy from another voter");
 }
 
-static enum problem_kind kind_of(struct service *svc, const struct finding *f)
+static enum problem_kind kind_of(struct service *svc, const struct damage_finding *f)
 {
 	if (f->copy.damage.kind == DAMAGE_DIFFERS)
 		return PROBLEM_DIVERGED;
@@ -114,10 +115,10 @@ static void report_kind(struct service *svc, const struct mender *m, enum proble
 	/* The scheduled comparison has its own `data_suspect`, about the whole cluster. */
 	uint32_t about = kind == PROBLEM_SUSPECT ? svc->conf->id : 0;
 	char remedy[PROBLEM_TEXT_MAX];
-	struct finding first = {0};
+	struct damage_finding first = {0};
 	unsigned n = 0;
 
-	for (struct finding f = {0}; next_finding(svc, &f);)
+	for (struct damage_finding f = {0}; next_finding(svc, &f);)
 		if (kind_of(svc, &f) == kind && n++ == 0)
 			first = f;
 	if (n == 0) {

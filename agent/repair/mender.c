@@ -85,7 +85,7 @@ static bool find_next(const struct mender *m, const struct service *svc,
 
 static void succeeded(struct mender *m, const struct service *svc, struct crosscheck *checks)
 {
-	const struct transfer *t = &m->transfer;
+	const struct repair_transfer *t = &m->transfer;
 	char name[SQL_NAMESPACE_MAX];
 	struct member_row source = {0};
 

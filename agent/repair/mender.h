@@ -27,7 +27,7 @@ struct mender_order {
 
 /* Initially all zero. */
 struct mender {
-	struct transfer transfer;
+	struct repair_transfer transfer;
 	struct mender_order order;
 	uint64_t again_ms, pause_ms;
 	struct err failure;	      /* of the last automatic attempt */

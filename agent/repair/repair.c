@@ -21,7 +21,7 @@ struct repair {
 	struct service_repair service;
 	struct mender mender;
 	struct donor donor;
-	struct conversion conversion;
+	struct repair_conversion conversion;
 	struct crosscheck *checks; /* of each group */
 	pthread_t thread;
 	bool running;

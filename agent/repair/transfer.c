@@ -16,17 +16,18 @@
 #define PAGE_BYTES_MIN 512
 #define PAGE_BYTES_MAX 65536
 
-static struct executor *executor_of(const struct transfer *t)
+static struct executor *executor_of(const struct repair_transfer *t)
 {
 	return t->context->svc->executors->of[t->goal.group];
 }
 
-static const struct disk *disk_of(const struct transfer *t)
+static const struct disk *disk_of(const struct repair_transfer *t)
 {
 	return t->context->svc->env->disk;
 }
 
-static int blame(const struct transfer *t, uint32_t member, const struct err *why, struct err *e)
+static int blame(const struct repair_transfer *t, uint32_t member, const struct err *why,
+		 struct err *e)
 {
 	struct member_row row = {0};
 
@@ -34,7 +35,7 @@ static int blame(const struct transfer *t, uint32_t member, const struct err *wh
 	return err_set(e, why->code, "%s: %.200s", row.name, why->text);
 }
 
-bool transfer_is_idle(struct transfer *t)
+bool transfer_is_idle(struct repair_transfer *t)
 {
 	if (t->state != TRANSFER_IDLE)
 		return false;
@@ -48,14 +49,14 @@ bool transfer_is_idle(struct transfer *t)
 
 /* --- choosing the source --- */
 
-static json_t *open_request(const struct transfer *t, const char *verb)
+static json_t *open_request(const struct repair_transfer *t, const char *verb)
 {
 	return json_pack("{s:s,s:i,s:I,s:I,s:b}", "verb", verb, "group", (int)t->goal.group, "ns",
 			 (json_int_t)t->goal.ns, "min_index",
 			 (json_int_t)t->install.replacement.min_index, "forced", t->goal.from != 0);
 }
 
-int transfer_begin(struct transfer *t, const struct repair_context *context,
+int transfer_begin(struct repair_transfer *t, const struct repair_context *context,
 		   const struct transfer_goal *goal, struct err *e)
 {
 	t->context = context;
@@ -82,7 +83,7 @@ int transfer_begin(struct transfer *t, const struct repair_context *context,
 }
 
 /* All have answered, and too few are intact. Names one that may be fit soon, if there is one. */
-static int no_source(const struct transfer *t, unsigned intact_n, struct err *e)
+static int no_source(const struct repair_transfer *t, unsigned intact_n, struct err *e)
 {
 	unsigned named = 0;
 
@@ -106,7 +107,7 @@ static bool has_agreed(struct member_call *probe)
 	return agreed;
 }
 
-static int survey(struct transfer *t, struct err *e)
+static int survey(struct repair_transfer *t, struct err *e)
 {
 	unsigned needed = t->goal.needs_majority ? (t->voters_n + t->self_votes) / 2 + 1 : 1;
 	unsigned intact_n = 0, witnesses_n = 0;
@@ -134,7 +135,7 @@ static int survey(struct transfer *t, struct err *e)
 
 /* --- fetching --- */
 
-static uint32_t piece_pages(const struct transfer *t, uint32_t before)
+static uint32_t piece_pages(const struct repair_transfer *t, uint32_t before)
 {
 	uint32_t most = REPAIR_READ_BYTES_MAX / t->format.page_bytes;
 
@@ -142,12 +143,12 @@ static uint32_t piece_pages(const struct transfer *t, uint32_t before)
 }
 
 /* Pieces take the calls in turn, and are written in order. */
-static struct member_call *call_for(struct transfer *t, uint32_t before)
+static struct member_call *call_for(struct repair_transfer *t, uint32_t before)
 {
 	return &t->reads[before / (REPAIR_READ_BYTES_MAX / t->format.page_bytes) % TRANSFER_WINDOW];
 }
 
-static void request_pieces(struct transfer *t)
+static void request_pieces(struct repair_transfer *t)
 {
 	while (t->asked < t->pages && call_for(t, t->asked)->state == CALL_IDLE) {
 		uint32_t n = piece_pages(t, t->asked);
@@ -160,7 +161,7 @@ static void request_pieces(struct transfer *t)
 	}
 }
 
-static int check_space(const struct transfer *t, struct err *e)
+static int check_space(const struct repair_transfer *t, struct err *e)
 {
 	uint64_t needed = (uint64_t)t->pages * t->format.page_bytes + SPARE_BYTES;
 	uint64_t free_bytes = disk_space(disk_of(t), t->context->svc->conf->data);
@@ -171,7 +172,7 @@ static int check_space(const struct transfer *t, struct err *e)
 					      ((needed - free_bytes) >> 20) + 1);
 }
 
-static int fetched(struct transfer *t, struct err *e)
+static int fetched(struct repair_transfer *t, struct err *e)
 {
 	int rc = disk_of(t)->sync(t->file, e);
 
@@ -182,7 +183,7 @@ static int fetched(struct transfer *t, struct err *e)
 	return rc ? rc : 1;
 }
 
-static int opened(struct transfer *t, struct err *e)
+static int opened(struct repair_transfer *t, struct err *e)
 {
 	struct replacement *r = &t->install.replacement;
 	const struct disk *d = disk_of(t);
@@ -211,7 +212,7 @@ static int opened(struct transfer *t, struct err *e)
 	return 1;
 }
 
-static int write_piece(struct transfer *t, const struct buf *piece, struct err *e)
+static int write_piece(struct repair_transfer *t, const struct buf *piece, struct err *e)
 {
 	uint32_t n = piece_pages(t, t->written), bytes = t->format.page_bytes;
 	uint64_t at = (uint64_t)t->written * bytes;
@@ -232,7 +233,7 @@ static int write_piece(struct transfer *t, const struct buf *piece, struct err *
 	return 0;
 }
 
-static void close_source(struct transfer *t)
+static void close_source(struct repair_transfer *t)
 {
 	if (t->token && t->control.state != CALL_PENDING)
 		member_call_json(
@@ -242,7 +243,7 @@ static void close_source(struct transfer *t)
 	t->token = 0;
 }
 
-static int receive(struct transfer *t, struct err *e)
+static int receive(struct repair_transfer *t, struct err *e)
 {
 	struct member_call *c = call_for(t, t->written);
 
@@ -264,14 +265,14 @@ static int receive(struct transfer *t, struct err *e)
 
 static void on_installed(struct executor_repair *r)
 {
-	struct transfer *t = r->ctx;
+	struct repair_transfer *t = r->ctx;
 	const struct repair_context *context = t->context;
 
 	t->installed = true;
 	context->wake(context->ctx);
 }
 
-static int install(struct transfer *t, uint64_t *deadline_ms)
+static int install(struct repair_transfer *t, uint64_t *deadline_ms)
 {
 	const struct service *svc = t->context->svc;
 	uint64_t now_ms = clock_mono_ms();
@@ -299,7 +300,7 @@ static int install(struct transfer *t, uint64_t *deadline_ms)
 	return 1;
 }
 
-static int installed(struct transfer *t, uint64_t *deadline_ms, struct err *e)
+static int installed(struct repair_transfer *t, uint64_t *deadline_ms, struct err *e)
 {
 	if (!t->installed)
 		return 1;
@@ -312,7 +313,7 @@ static int installed(struct transfer *t, uint64_t *deadline_ms, struct err *e)
 	return 1;
 }
 
-static void end(struct transfer *t)
+static void end(struct repair_transfer *t)
 {
 	struct err e;
 
@@ -325,7 +326,7 @@ static void end(struct transfer *t)
 	t->state = TRANSFER_IDLE;
 }
 
-int transfer_step(struct transfer *t, uint64_t *deadline_ms, struct err *e)
+int transfer_step(struct repair_transfer *t, uint64_t *deadline_ms, struct err *e)
 {
 	uint64_t due_ms = UINT64_MAX;
 	int rc = t->state == TRANSFER_SURVEYING ? survey(t, e)

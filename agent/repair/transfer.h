@@ -31,7 +31,7 @@ struct transfer_goal {
 };
 
 /* Initially all zero. */
-struct transfer {
+struct repair_transfer {
 	const struct repair_context *context;
 	struct transfer_goal goal;
 	enum {
@@ -59,11 +59,11 @@ struct transfer {
 };
 
 /* Whether the last attempt, and all its calls, have ended. */
-bool transfer_is_idle(struct transfer *t);
-int transfer_begin(struct transfer *t, const struct repair_context *context,
+bool transfer_is_idle(struct repair_transfer *t);
+int transfer_begin(struct repair_transfer *t, const struct repair_context *context,
 		   const struct transfer_goal *goal, struct err *e);
 /* Returns 1 while it runs, and lowers *deadline_ms if it needs a step without being woken. Then 0,
  * or why it has failed. ERR_NOT_FOUND: no source is intact. ERR_STALE, ERR_BUSY: try again soon. */
-int transfer_step(struct transfer *t, uint64_t *deadline_ms, struct err *e);
+int transfer_step(struct repair_transfer *t, uint64_t *deadline_ms, struct err *e);
 
 #endif

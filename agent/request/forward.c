@@ -23,7 +23,7 @@
 /* A forwarded request. An idle relay has none, and is used for the next one. */
 struct relay {
 	struct relay *next, *next_made;
-	struct forward *forward;
+	struct forwarder *forward;
 	struct caller *caller;
 	struct job *job; /* guarded by the lock; NULL: none */
 	bool writes;	 /* it writes, or may write */
@@ -33,7 +33,7 @@ struct relay {
 	uint64_t uses; /* counts the jobs */
 };
 
-struct forward {
+struct forwarder {
 	struct service *service;
 	pthread_mutex_t lock;
 	struct client *client; /* made with the first request */
@@ -46,7 +46,7 @@ struct forward {
 
 void forward_stop(struct service *svc)
 {
-	struct forward *f = svc->forward;
+	struct forwarder *f = svc->forward;
 
 	if (!f)
 		return;
@@ -61,7 +61,7 @@ void forward_stop(struct service *svc)
 }
 
 /* The caller holds the lock. */
-static int make_client(struct forward *f, struct err *e)
+static int make_client(struct forwarder *f, struct err *e)
 {
 	if (f->stopped)
 		return err_set(e, ERR_BUSY, "this node is stopping");
@@ -71,7 +71,7 @@ static int make_client(struct forward *f, struct err *e)
 int forward_fetch(struct service *svc, struct sql_stream stream, bool cancel, rpc_done *done,
 		  void *ctx, struct err *e)
 {
-	struct forward *f = svc->forward;
+	struct forwarder *f = svc->forward;
 
 	pthread_mutex_lock(&f->lock);
 	int rc = make_client(f, e);
@@ -81,7 +81,7 @@ int forward_fetch(struct service *svc, struct sql_stream stream, bool cancel, rp
 	return rc;
 }
 
-static int take_relay(struct forward *f, struct job *job, struct relay **ret_relay,
+static int take_relay(struct forwarder *f, struct job *job, struct relay **ret_relay,
 		      uint64_t *ret_use, struct err *e)
 {
 	struct relay *p = NULL;
@@ -125,7 +125,7 @@ static int take_relay(struct forward *f, struct job *job, struct relay **ret_rel
 /* Returns its job, or NULL if that was recalled. */
 static struct job *give_back(struct relay *p)
 {
-	struct forward *f = p->forward;
+	struct forwarder *f = p->forward;
 
 	atomic_fetch_sub(&f->service->passing_on, 1);
 	pthread_mutex_lock(&f->lock);
@@ -143,7 +143,7 @@ void forward_recall(struct service *svc, bool (*wanted)(const struct job *job))
 
 	if (!atomic_load(&svc->pass_on) || atomic_load(&svc->passing_on) == 0)
 		return;
-	struct forward *f = svc->forward;
+	struct forwarder *f = svc->forward;
 	job_list_init(&jobs);
 	pthread_mutex_lock(&f->lock);
 	for (struct relay *p = f->all; p; p = p->next_made) {
@@ -274,7 +274,7 @@ static uint32_t first_node_of(const struct job *job)
 static void send_on(struct service *svc, struct job *take_job, bool maybe_done, int status,
 		    const char *why)
 {
-	struct forward *f = svc->forward;
+	struct forwarder *f = svc->forward;
 	struct job *job = take_job;
 	uint64_t now_ms = clock_mono_ms();
 	struct relay *p;
@@ -366,7 +366,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 }
 
 /* The caller holds the lock. */
-static void give_up_unwanted(struct forward *f)
+static void give_up_unwanted(struct forwarder *f)
 {
 	for (struct relay *p = f->all; p; p = p->next_made) {
 		if (p->given_up || !p->job || !p->job->request.stop ||
@@ -377,7 +377,7 @@ static void give_up_unwanted(struct forward *f)
 }
 
 /* The caller holds the lock. */
-static void expire_leaderless(struct forward *f)
+static void expire_leaderless(struct forwarder *f)
 {
 	for (struct relay *p = f->all; p; p = p->next_made)
 		if (p->job && leader_watch_state(f->service, p->group) == EXECUTOR_LEADER_LOST)
@@ -387,7 +387,7 @@ static void expire_leaderless(struct forward *f)
 /* `stop` is a plain flag, so it must be polled. */
 static void *watch(void *arg)
 {
-	struct forward *f = arg;
+	struct forwarder *f = arg;
 	struct leader_watch leaders = {0};
 	struct err e;
 
@@ -410,7 +410,7 @@ static void *watch(void *arg)
 
 int forward_start(struct service *svc, struct err *e)
 {
-	struct forward *f = calloc(1, sizeof *f);
+	struct forwarder *f = calloc(1, sizeof *f);
 
 	if (!f)
 		return err_set(e, ERR_NOMEM, "no memory to forward requests");
@@ -423,7 +423,7 @@ int forward_start(struct service *svc, struct err *e)
 
 int forward_watch(struct service *svc, struct err *e)
 {
-	struct forward *f = svc->forward;
+	struct forwarder *f = svc->forward;
 	f->watches = thread_spawn(&f->watcher, "forward", watch, f, e) == 0;
 	return f->watches ? 0 : ERR_IO;
 }

@@ -33,7 +33,7 @@
 
 #define FORWARD_MAX 8192
 
-struct forward;
+struct forwarder;
 
 /* Enables forwarding. The program calls it, not the node: a simulated node has no cluster
  * client. */

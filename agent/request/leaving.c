@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct leaving {
-	struct holders holders;
+	struct chunk_holders holders;
 	struct member_list *members;
 	pthread_mutex_t lock; /* guards the rest */
 	size_t lost_n;
@@ -55,7 +55,7 @@ int leaving_new(struct leaving **ret_leaving, struct member_list *members, struc
 
 	if (!l)
 		return err_set(e, ERR_NOMEM, "no memory for the list of leaving nodes");
-	l->holders = (struct holders){state_of, l};
+	l->holders = (struct chunk_holders){state_of, l};
 	l->members = members;
 	pthread_mutex_init(&l->lock, NULL);
 	holders_set(&l->holders);

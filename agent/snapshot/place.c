@@ -14,7 +14,7 @@
 #define NAMES_MAX 64
 
 /* The names of the form PREFIX or PREFIX@INDEX in a directory. */
-struct found {
+struct found_indexes {
 	const char *prefix;
 	unsigned n;
 	uint64_t indexes[NAMES_MAX]; /* 0: a name without index */
@@ -22,7 +22,7 @@ struct found {
 
 static int note(void *ctx, const char *name, struct err *e)
 {
-	struct found *f = ctx;
+	struct found_indexes *f = ctx;
 	size_t n = strlen(f->prefix);
 	char *end;
 
@@ -59,7 +59,7 @@ int snapshot_place_find(const struct snapshot_home *h, uint32_t group, char *ret
 {
 	const struct disk *d = h->disk;
 	char prefix[32], path[PATH_SIZE];
-	struct found f = {.prefix = prefix};
+	struct found_indexes f = {.prefix = prefix};
 	uint64_t best = 0;
 
 	snprintf(prefix, sizeof prefix, "group-%u", group);
@@ -107,7 +107,7 @@ int snapshot_place(const struct snapshot_home *h, uint32_t group, struct store *
 {
 	char old[PATH_SIZE], dir[PATH_SIZE];
 	struct err why;
-	struct found f = {.prefix = strrchr(whole_dir, '/') + 1};
+	struct found_indexes f = {.prefix = strrchr(whole_dir, '/') + 1};
 	const struct disk *d = h->disk;
 
 	int rc = store_dir(s, old, sizeof old, e);
@@ -164,7 +164,7 @@ static int restore_members(const struct snapshot_home *h, uint32_t group, const 
 static int remove_whole(const struct snapshot_home *h, uint32_t group, struct err *e)
 {
 	char prefix[32], path[PATH_SIZE];
-	struct found f = {.prefix = prefix};
+	struct found_indexes f = {.prefix = prefix};
 	const struct disk *d = h->disk;
 
 	snprintf(prefix, sizeof prefix, "whole-%u", group);

@@ -107,7 +107,7 @@ static int take_manifest(struct snapshot_sink *s, struct slice bytes, struct err
 
 /* --- chunks --- */
 
-static struct piece *piece_free(struct snapshot_sink *s)
+static struct sink_piece *piece_free(struct snapshot_sink *s)
 {
 	for (unsigned i = 0; i < SINK_WINDOW; i++) {
 		if (!s->pieces[i].used)
@@ -116,10 +116,10 @@ static struct piece *piece_free(struct snapshot_sink *s)
 	return NULL;
 }
 
-static struct piece *piece_find(struct snapshot_sink *s, uint64_t file, uint64_t offset)
+static struct sink_piece *piece_find(struct snapshot_sink *s, uint64_t file, uint64_t offset)
 {
 	for (unsigned i = 0; i < SINK_WINDOW; i++) {
-		struct piece *p = &s->pieces[i];
+		struct sink_piece *p = &s->pieces[i];
 		if (p->used && p->file == file && p->offset == offset)
 			return p;
 	}
@@ -133,7 +133,7 @@ static void send_body(struct snapshot_sink *s, struct buf *b)
 	buf_done(b);
 }
 
-static void ask(struct snapshot_sink *s, struct piece *p, uint64_t now_ms)
+static void ask(struct snapshot_sink *s, struct sink_piece *p, uint64_t now_ms)
 {
 	struct snapshot_read r = {
 		.group = s->o.group, .file = p->file, .offset = p->offset, .max_bytes = p->bytes};
@@ -147,12 +147,12 @@ static void ask(struct snapshot_sink *s, struct piece *p, uint64_t now_ms)
 }
 
 /* The next chunk to request; NULL: there is none, or no slot is free. */
-static struct piece *next_piece(struct snapshot_sink *s)
+static struct sink_piece *next_piece(struct snapshot_sink *s)
 {
-	struct piece *p = piece_free(s);
+	struct sink_piece *p = piece_free(s);
 
 	for (size_t i = s->first; p && i < s->m.files_n; i++) {
-		struct fetched *f = &s->files[i];
+		struct sink_file *f = &s->files[i];
 		uint64_t left = s->m.files[i].bytes - f->asked;
 		if (!f->wanted || f->whole || left == 0)
 			continue;
@@ -170,8 +170,8 @@ static struct piece *next_piece(struct snapshot_sink *s)
 /* Writes the chunks of this file that have arrived and are next in order. */
 static int write_pieces(struct snapshot_sink *s, size_t i, struct err *e)
 {
-	struct fetched *f = &s->files[i];
-	struct piece *p;
+	struct sink_file *f = &s->files[i];
+	struct sink_piece *p;
 	int rc = 0;
 
 	while (rc == 0 && (p = piece_find(s, i, f->written)) && p->here) {
@@ -199,7 +199,7 @@ static int write_pieces(struct snapshot_sink *s, size_t i, struct err *e)
 
 static int take_chunk(struct snapshot_sink *s, const struct snapshot_chunk *c, struct err *e)
 {
-	struct piece *p =
+	struct sink_piece *p =
 		s->opened && strcmp(c->id, s->m.id) == 0 ? piece_find(s, c->file, c->offset) : NULL;
 
 	if (!p || p->here || c->raw_bytes == 0 || c->raw_bytes > p->bytes)
@@ -262,7 +262,7 @@ static int settle(struct snapshot_sink *s, struct err *e)
 	int rc = 0;
 
 	for (; s->first < s->m.files_n && rc == 0; s->first++) {
-		struct fetched *f = &s->files[s->first];
+		struct sink_file *f = &s->files[s->first];
 		if (!f->wanted || f->whole)
 			continue;
 		if (f->written == s->m.files[s->first].bytes)
@@ -349,10 +349,10 @@ uint64_t snapshot_sink_step(struct snapshot_sink *s, uint64_t now_ms)
 		return UINT64_MAX;
 	if (!s->opened)
 		return now_ms;
-	for (struct piece *p; (p = next_piece(s));)
+	for (struct sink_piece *p; (p = next_piece(s));)
 		ask(s, p, now_ms);
 	for (unsigned i = 0; i < SINK_WINDOW; i++) {
-		struct piece *p = &s->pieces[i];
+		struct sink_piece *p = &s->pieces[i];
 		if (!p->used || p->here)
 			continue;
 		if (now_ms >= p->asked_ms + SINK_RETRY_MS) {

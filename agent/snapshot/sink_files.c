@@ -106,7 +106,7 @@ int sink_write_manifest_in(struct snapshot_sink *s, struct slice bytes, struct e
 int sink_open_file(struct snapshot_sink *s, size_t i, struct err *e)
 {
 	char path[SINK_PATH_MAX];
-	struct fetched *f = &s->files[i];
+	struct sink_file *f = &s->files[i];
 
 	if (f->file)
 		return 0;
@@ -119,7 +119,7 @@ int sink_open_file(struct snapshot_sink *s, size_t i, struct err *e)
 
 int sink_finish_file(struct snapshot_sink *s, size_t i, struct err *e)
 {
-	struct fetched *f = &s->files[i];
+	struct sink_file *f = &s->files[i];
 	char path[SINK_PATH_MAX];
 	int rc = sink_open_file(s, i, e);
 
@@ -145,7 +145,7 @@ int sink_finish_file(struct snapshot_sink *s, size_t i, struct err *e)
 
 int sink_look_at_file(struct snapshot_sink *s, size_t i, struct err *e)
 {
-	struct fetched *f = &s->files[i];
+	struct sink_file *f = &s->files[i];
 	uint64_t bytes = 0;
 	int rc = sink_open_file(s, i, e);
 

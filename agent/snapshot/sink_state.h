@@ -12,7 +12,7 @@
 
 /* A requested chunk. Files are written from front to back, so that a file's size shows how far it
  * is complete; a chunk that arrives early waits in `raw`. */
-struct piece {
+struct sink_piece {
 	bool used;
 	bool here;
 	size_t file; /* position in the manifest */
@@ -22,7 +22,7 @@ struct piece {
 	struct buf raw;
 };
 
-struct fetched {
+struct sink_file {
 	bool wanted;
 	bool whole;
 	unsigned damages;
@@ -43,9 +43,9 @@ struct snapshot_sink {
 	char bad[SNAPSHOT_ID_SIZE]; /* id of a copy that was damaged; "": none */
 	uint64_t open_at_ms;
 	struct manifest m;
-	struct fetched *files;
+	struct sink_file *files;
 	size_t first; /* all files before it are complete or not wanted */
-	struct piece pieces[SINK_WINDOW];
+	struct sink_piece pieces[SINK_WINDOW];
 	struct snapshot_progress progress;
 };
 

@@ -184,14 +184,14 @@ static void orders_step(struct snapshots *s, uint64_t now)
 	}
 }
 
-struct asked {
+struct snapshot_call {
 	struct snapshots *s;
 	uint32_t peer;
 };
 
 static void tell(void *ctx, struct slice body)
 {
-	struct asked *a = ctx;
+	struct snapshot_call *a = ctx;
 
 	if (body.n > 0)
 		peers_send_snapshot(a->s->o.peers, a->peer, PEER_SNAPSHOT_TELL, body);
@@ -200,7 +200,7 @@ static void tell(void *ctx, struct slice body)
 
 static void on_ask(struct snapshots *s, const struct snapshots_mail *m, uint64_t now)
 {
-	struct asked *a = malloc(sizeof *a);
+	struct snapshot_call *a = malloc(sizeof *a);
 	struct snapshot_request r;
 	struct err e;
 
@@ -212,7 +212,7 @@ static void on_ask(struct snapshots *s, const struct snapshots_mail *m, uint64_t
 		order_find(s, r.kind == SNAPSHOT_OPEN ? r.open.group : r.read.group, m->peer);
 	if (o)
 		o->heard_ms = now;
-	*a = (struct asked){s, m->peer};
+	*a = (struct snapshot_call){s, m->peer};
 	snapshot_source_ask(s->source, buf_slice(&m->body), tell, a);
 }
 

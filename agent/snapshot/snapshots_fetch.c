@@ -13,17 +13,17 @@
 
 static void send(void *ctx, struct slice body)
 {
-	struct fetch *f = ctx;
+	struct snapshot_fetch *f = ctx;
 
 	peers_send_snapshot(f->s->o.peers, f->from, PEER_SNAPSHOT_ASK, body);
 }
 
-static void done(struct fetch *f, uint64_t index)
+static void done(struct snapshot_fetch *f, uint64_t index)
 {
 	snapshots_send(f->s, f->from, PEER_SNAPSHOT_DONE, f->group, f->leader_term, index);
 }
 
-static void end(struct fetch *f)
+static void end(struct snapshot_fetch *f)
 {
 	snapshot_sink_free(f->sink);
 	f->sink = NULL;
@@ -33,7 +33,7 @@ static void end(struct fetch *f)
 void fetch_offered(struct snapshots *s, uint32_t group, uint32_t from, uint64_t term,
 		   uint64_t min_index, uint64_t now_ms)
 {
-	struct fetch *f = &s->fetches[group];
+	struct snapshot_fetch *f = &s->fetches[group];
 	char name[32];
 	struct err e;
 
@@ -80,7 +80,7 @@ void fetches_told(struct snapshots *s, uint32_t from, struct slice body, uint64_
 
 	if (snapshot_answer_get(&a, body, &e) < 0 || a.group >= s->o.groups_n)
 		return;
-	struct fetch *f = &s->fetches[a.group];
+	struct snapshot_fetch *f = &s->fetches[a.group];
 	if (f->state != FETCHING || f->from != from)
 		return;
 	f->heard_ms = now_ms;
@@ -88,7 +88,7 @@ void fetches_told(struct snapshots *s, uint32_t from, struct slice body, uint64_
 }
 
 /* The snapshot is complete and verified: asks the core whether it is wanted. */
-static void whole(struct snapshots *s, struct fetch *f)
+static void whole(struct snapshots *s, struct snapshot_fetch *f)
 {
 	const struct manifest *m = snapshot_sink_manifest(f->sink);
 	struct raft_config config = {.index = m->config_index, .n = m->members_n};
@@ -121,7 +121,7 @@ static void whole(struct snapshots *s, struct fetch *f)
 
 void fetch_taken(struct snapshots *s, uint32_t group, bool wanted, bool have)
 {
-	struct fetch *f = &s->fetches[group];
+	struct snapshot_fetch *f = &s->fetches[group];
 	struct err e;
 
 	if (f->state != FETCH_TELLING)
@@ -138,7 +138,7 @@ void fetch_taken(struct snapshots *s, uint32_t group, bool wanted, bool have)
 
 void fetch_installed(struct snapshots *s, uint32_t group, uint64_t index)
 {
-	struct fetch *f = &s->fetches[group];
+	struct snapshot_fetch *f = &s->fetches[group];
 
 	/* It may be installed before this thread learns that it is wanted. */
 	if (f->state != FETCH_TELLING && f->state != FETCH_PLACING)
@@ -149,7 +149,7 @@ void fetch_installed(struct snapshots *s, uint32_t group, uint64_t index)
 
 /* Did the log reach the snapshot's index meanwhile, with entries from a leader that still had
  * them? */
-static bool overtaken(struct snapshots *s, struct fetch *f)
+static bool overtaken(struct snapshots *s, struct snapshot_fetch *f)
 {
 	struct snapshot_progress at;
 	struct core_view v;
@@ -159,7 +159,7 @@ static bool overtaken(struct snapshots *s, struct fetch *f)
 	return at.index != 0 && v.commit >= at.index;
 }
 
-static void fetch_step(struct snapshots *s, struct fetch *f, uint64_t now_ms)
+static void fetch_step(struct snapshots *s, struct snapshot_fetch *f, uint64_t now_ms)
 {
 	uint64_t silence_ms = FETCH_SILENCES * (uint64_t)s->o.conf->silence_ms;
 	struct err why = {0};

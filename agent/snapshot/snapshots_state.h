@@ -43,7 +43,7 @@ struct order {
 };
 
 /* A group's snapshot that this node is fetching. */
-struct fetch {
+struct snapshot_fetch {
 	enum { FETCH_NOT, FETCHING, FETCH_TELLING, FETCH_PLACING } state;
 	struct snapshots *s;
 	struct snapshot_sink *sink; /* FETCHING and later */
@@ -73,7 +73,7 @@ struct snapshots {
 	bool running;
 	uint64_t next_ms; /* when the next round is due */
 	struct order orders[ORDERS_MAX];
-	struct fetch fetches[CORE_GROUPS_MAX];
+	struct snapshot_fetch fetches[CORE_GROUPS_MAX];
 	pthread_mutex_t lock; /* guards placing; held only briefly */
 	struct placing placing[CORE_GROUPS_MAX];
 };

@@ -16,15 +16,15 @@
 
 /* --- copies --- */
 
-static struct copy **copies_of(struct snapshot_source *s, uint32_t group)
+static struct snapshot_copy **copies_of(struct snapshot_source *s, uint32_t group)
 {
 	return s->groups[group].copies;
 }
 
-struct copy *source_newest(struct snapshot_source *s, uint32_t group)
+struct snapshot_copy *source_newest(struct snapshot_source *s, uint32_t group)
 {
-	struct copy **c = copies_of(s, group);
-	struct copy *best = NULL;
+	struct snapshot_copy **c = copies_of(s, group);
+	struct snapshot_copy *best = NULL;
 
 	for (unsigned i = 0; i < SOURCE_COPIES_MAX; i++) {
 		if (c[i] && (!best || c[i]->m.index > best->m.index))
@@ -33,7 +33,7 @@ struct copy *source_newest(struct snapshot_source *s, uint32_t group)
 	return best;
 }
 
-static void copy_remove(struct snapshot_source *s, struct copy *c)
+static void copy_remove(struct snapshot_source *s, struct snapshot_copy *c)
 {
 	struct err e;
 
@@ -44,17 +44,17 @@ static void copy_remove(struct snapshot_source *s, struct copy *c)
 }
 
 /* Takes the copy off its list. The caller holds the lock. */
-static struct copy *take_copy(struct snapshot_source *s, uint32_t group, unsigned i)
+static struct snapshot_copy *take_copy(struct snapshot_source *s, uint32_t group, unsigned i)
 {
-	struct copy *c = copies_of(s, group)[i];
+	struct snapshot_copy *c = copies_of(s, group)[i];
 
 	copies_of(s, group)[i] = NULL;
 	return c;
 }
 
-void source_add(struct snapshot_source *s, uint32_t group, struct copy *take_copy_)
+void source_add(struct snapshot_source *s, uint32_t group, struct snapshot_copy *take_copy_)
 {
-	struct copy *gone = NULL, **c = copies_of(s, group);
+	struct snapshot_copy *gone = NULL, **c = copies_of(s, group);
 	unsigned at = 0;
 
 	pthread_mutex_lock(&s->lock);
@@ -80,7 +80,7 @@ void source_sweep(struct snapshot_source *s, uint64_t older_ms, uint64_t newest_
 	for (uint32_t g = 0; g < s->o.groups_n; g++) {
 		for (unsigned i = 0; i < SOURCE_COPIES_MAX; i++) {
 			pthread_mutex_lock(&s->lock);
-			struct copy *c = copies_of(s, g)[i];
+			struct snapshot_copy *c = copies_of(s, g)[i];
 			bool older = c && source_newest(s, g) != c;
 			bool go = c && now >= c->read_ms + (older ? older_ms : newest_ms);
 			if (go)
@@ -96,7 +96,7 @@ void snapshot_source_discard(struct snapshot_source *s, uint32_t group)
 {
 	for (unsigned i = 0; i < SOURCE_COPIES_MAX; i++) {
 		pthread_mutex_lock(&s->lock);
-		struct copy *c = take_copy(s, group, i);
+		struct snapshot_copy *c = take_copy(s, group, i);
 		pthread_mutex_unlock(&s->lock);
 		if (c)
 			copy_remove(s, c);
@@ -119,9 +119,9 @@ uint64_t snapshot_source_pins(struct snapshot_source *s, uint32_t group)
 	uint64_t now = clock_mono_ms(), least = UINT64_MAX;
 
 	pthread_mutex_lock(&s->lock);
-	struct source_group *g = &s->groups[group];
+	struct snapshot_group *g = &s->groups[group];
 	for (unsigned i = 0; i < SOURCE_COPIES_MAX; i++) {
-		struct copy *c = g->copies[i];
+		struct snapshot_copy *c = g->copies[i];
 		if (c && c->asked && now < c->read_ms + SNAPSHOT_LEFT_MS && c->m.index < least)
 			least = c->m.index;
 	}
@@ -134,7 +134,7 @@ uint64_t snapshot_source_pins(struct snapshot_source *s, uint32_t group)
 uint64_t snapshot_source_newest(struct snapshot_source *s, uint32_t group)
 {
 	pthread_mutex_lock(&s->lock);
-	struct copy *c = source_newest(s, group);
+	struct snapshot_copy *c = source_newest(s, group);
 	uint64_t index = c ? c->m.index : 0;
 	pthread_mutex_unlock(&s->lock);
 	return index;
@@ -145,11 +145,11 @@ uint64_t snapshot_source_newest(struct snapshot_source *s, uint32_t group)
 /* Removes a damaged copy. Its receivers start again with the next one. */
 static void drop_bad(struct snapshot_source *s, uint32_t group, const char *id, const char *why)
 {
-	struct copy *bad = NULL;
+	struct snapshot_copy *bad = NULL;
 
 	pthread_mutex_lock(&s->lock);
 	for (unsigned i = 0; i < SOURCE_COPIES_MAX && !bad; i++) {
-		struct copy *c = copies_of(s, group)[i];
+		struct snapshot_copy *c = copies_of(s, group)[i];
 		if (c && strcmp(c->m.id, id) == 0)
 			bad = take_copy(s, group, i);
 	}
@@ -164,7 +164,7 @@ static void drop_bad(struct snapshot_source *s, uint32_t group, const char *id, 
 
 static void open_or_make(struct snapshot_source *s, const struct snapshot_open *o, struct buf *b)
 {
-	struct source_group *g = &s->groups[o->group];
+	struct snapshot_group *g = &s->groups[o->group];
 	struct buf json;
 	struct err e = {0};
 	bool pin = false;
@@ -174,7 +174,7 @@ static void open_or_make(struct snapshot_source *s, const struct snapshot_open *
 		drop_bad(s, o->group, o->bad, "it failed verification on the receiving node");
 	buf_init(&json, MANIFEST_BYTES_MAX);
 	pthread_mutex_lock(&s->lock);
-	struct copy *c = source_newest(s, o->group);
+	struct snapshot_copy *c = source_newest(s, o->group);
 	bool found = c && c->m.index >= o->min_index;
 	if (found) {
 		c->read_ms = clock_mono_ms();
@@ -236,7 +236,7 @@ static void read_file(struct snapshot_source *s, const struct snapshot_read *r, 
 
 	pthread_mutex_lock(&s->lock);
 	for (unsigned i = 0; i < SOURCE_COPIES_MAX && !found; i++) {
-		struct copy *c = copies_of(s, r->group)[i];
+		struct snapshot_copy *c = copies_of(s, r->group)[i];
 		if (!c || strcmp(c->m.id, r->id) != 0 || r->file >= c->m.files_n)
 			continue;
 		found = true;
@@ -261,7 +261,7 @@ static void read_file(struct snapshot_source *s, const struct snapshot_read *r, 
 	}
 }
 
-static void answer(struct snapshot_source *s, struct ask *q)
+static void answer(struct snapshot_source *s, struct source_request *q)
 {
 	struct snapshot_request r;
 	struct err e = {0};
@@ -294,7 +294,7 @@ static void answer(struct snapshot_source *s, struct ask *q)
 void snapshot_source_ask(struct snapshot_source *s, struct slice request,
 			 void (*reply)(void *ctx, struct slice body), void *ctx)
 {
-	struct ask *q = calloc(1, sizeof *q);
+	struct source_request *q = calloc(1, sizeof *q);
 
 	/* Without memory the request counts as lost, but the caller may wait for the reply. */
 	if (!q) {
@@ -322,9 +322,9 @@ void snapshot_source_ask(struct snapshot_source *s, struct slice request,
 }
 
 /* The caller holds the lock. */
-static struct ask *take_ask(struct snapshot_source *s)
+static struct source_request *take_ask(struct snapshot_source *s)
 {
-	struct ask *q = s->asks;
+	struct source_request *q = s->asks;
 
 	if (q) {
 		s->asks = q->next;
@@ -339,7 +339,7 @@ bool snapshot_source_step(struct snapshot_source *s)
 {
 	sweep(s);
 	pthread_mutex_lock(&s->lock);
-	struct ask *q = take_ask(s);
+	struct source_request *q = take_ask(s);
 	pthread_mutex_unlock(&s->lock);
 	if (q)
 		answer(s, q);
@@ -403,7 +403,7 @@ void snapshot_source_stop(struct snapshot_source *s)
 	s->running = s->copying = false;
 	while (snapshot_source_step(s))
 		;
-	for (struct work *w; (w = source_take_work(s)); free(w))
+	for (struct source_work *w; (w = source_take_work(s)); free(w))
 		store_snapshot_free(w->pinned);
 	err_set(&e, ERR_CLOSED, "this node is stopping");
 	for (uint32_t g = 0; g < s->o.groups_n; g++)

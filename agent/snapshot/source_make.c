@@ -11,7 +11,7 @@
 
 #define SAY_AGAIN_MS 60000
 
-bool source_want(struct source_group *g)
+bool source_want(struct snapshot_group *g)
 {
 	if (g->making != MAKING_NOT)
 		return false;
@@ -25,7 +25,7 @@ void snapshot_source_make(struct snapshot_source *s, uint32_t group,
 			  void *ctx)
 {
 	struct make *k = calloc(1, sizeof *k);
-	struct source_group *g = &s->groups[group];
+	struct snapshot_group *g = &s->groups[group];
 	struct err e;
 
 	pthread_mutex_lock(&s->lock);
@@ -59,7 +59,7 @@ static void copy_dir(const struct snapshot_source *s, uint32_t group, uint64_t i
 void source_answer_makes(struct snapshot_source *s, uint32_t group, uint64_t pin,
 			 const struct manifest *m, const struct err *why)
 {
-	struct source_group *g = &s->groups[group];
+	struct snapshot_group *g = &s->groups[group];
 	struct make *done = NULL;
 	char dir[sizeof g->copies[0]->dir];
 
@@ -96,7 +96,7 @@ void source_answer_makes(struct snapshot_source *s, uint32_t group, uint64_t pin
 static void making_done(struct snapshot_source *s, uint32_t group, uint64_t pin,
 			const struct manifest *m, const struct err *why)
 {
-	struct source_group *g = &s->groups[group];
+	struct snapshot_group *g = &s->groups[group];
 
 	pthread_mutex_lock(&s->lock);
 	g->making = MAKING_NOT;
@@ -118,19 +118,19 @@ void snapshot_source_pinned(struct snapshot_source *s, uint32_t group,
 			    struct store_snapshot *take_pinned, uint64_t term,
 			    const struct raft_config *config, const struct err *why)
 {
-	struct source_group *g = &s->groups[group];
-	struct work *w = take_pinned ? calloc(1, sizeof *w) : NULL;
+	struct snapshot_group *g = &s->groups[group];
+	struct source_work *w = take_pinned ? calloc(1, sizeof *w) : NULL;
 	struct err e;
 
 	pthread_mutex_lock(&s->lock);
 	uint64_t pin = ++g->pinned_n;
 	bool stop = s->stop;
 	if (w && !stop) {
-		*w = (struct work){.group = group,
-				   .pin = pin,
-				   .pinned = take_pinned,
-				   .term = term,
-				   .config = *config};
+		*w = (struct source_work){.group = group,
+					  .pin = pin,
+					  .pinned = take_pinned,
+					  .term = term,
+					  .config = *config};
 		g->making = MAKING_COPY;
 		g->copying_index = store_snapshot_index(take_pinned);
 		*s->work_last = w;
@@ -161,7 +161,7 @@ bool source_stopping(void *ctx)
 }
 
 /* Removes unread copies first; refuses a copy for which the log and the data need the space. */
-static int make_room(struct snapshot_source *s, struct work *w, struct err *e)
+static int make_room(struct snapshot_source *s, struct source_work *w, struct err *e)
 {
 	struct store_snapshot_progress p;
 
@@ -182,7 +182,8 @@ static int make_room(struct snapshot_source *s, struct work *w, struct err *e)
 		       SNAPSHOT_SPARE_BYTES >> 20);
 }
 
-static int write_copy(struct snapshot_source *s, struct work *w, struct copy *c, struct err *e)
+static int write_copy(struct snapshot_source *s, struct source_work *w, struct snapshot_copy *c,
+		      struct err *e)
 {
 	int rc = disk_remove_dir(s->o.disk, c->dir, e);
 
@@ -209,14 +210,14 @@ static int write_copy(struct snapshot_source *s, struct work *w, struct copy *c,
 }
 
 /* If nothing has changed since the last copy, uses that one. */
-static bool reuse(struct snapshot_source *s, struct work *w)
+static bool reuse(struct snapshot_source *s, struct source_work *w)
 {
 	struct manifest m = {0};
 	struct err e;
 	bool same = false;
 
 	pthread_mutex_lock(&s->lock);
-	struct copy *c = source_newest(s, w->group);
+	struct snapshot_copy *c = source_newest(s, w->group);
 	if (c && c->m.index == store_snapshot_index(w->pinned)) {
 		same = manifest_copy(&m, &c->m, &e) == 0;
 		c->read_ms = clock_mono_ms();
@@ -230,7 +231,7 @@ static bool reuse(struct snapshot_source *s, struct work *w)
 	return true;
 }
 
-static void make_copy(struct snapshot_source *s, struct work *w)
+static void make_copy(struct snapshot_source *s, struct source_work *w)
 {
 	uint64_t began_ms = clock_mono_ms();
 	struct manifest m = {0};
@@ -238,7 +239,7 @@ static void make_copy(struct snapshot_source *s, struct work *w)
 
 	if (reuse(s, w))
 		return;
-	struct copy *c = calloc(1, sizeof *c);
+	struct snapshot_copy *c = calloc(1, sizeof *c);
 	int rc = c ? 0 : err_set(&e, ERR_NOMEM, "no memory to copy a group");
 	if (c)
 		copy_dir(s, w->group, store_snapshot_index(w->pinned), c->dir, sizeof c->dir);
@@ -249,7 +250,7 @@ static void make_copy(struct snapshot_source *s, struct work *w)
 		rc = manifest_copy(&m, &c->m, &e);
 	if (rc < 0) {
 		/* Log it only now and then, since the request is repeated every few seconds. */
-		struct source_group *g = &s->groups[w->group];
+		struct snapshot_group *g = &s->groups[w->group];
 		bool again = rc == g->said_code && began_ms < g->said_ms + SAY_AGAIN_MS;
 		if (rc != ERR_CLOSED && !again) {
 			log_warn("snapshot", "group %u cannot be copied: %s", w->group, e.text);
@@ -273,9 +274,9 @@ static void make_copy(struct snapshot_source *s, struct work *w)
 	manifest_done(&m);
 }
 
-struct work *source_take_work(struct snapshot_source *s)
+struct source_work *source_take_work(struct snapshot_source *s)
 {
-	struct work *w = s->work;
+	struct source_work *w = s->work;
 
 	if (w) {
 		s->work = w->next;
@@ -288,7 +289,7 @@ struct work *source_take_work(struct snapshot_source *s)
 bool snapshot_source_copy_step(struct snapshot_source *s)
 {
 	pthread_mutex_lock(&s->lock);
-	struct work *w = source_take_work(s);
+	struct source_work *w = source_take_work(s);
 	pthread_mutex_unlock(&s->lock);
 	if (w)
 		make_copy(s, w);
@@ -311,7 +312,7 @@ void *source_run_copies(void *arg)
 	thread_priority_lower();
 	pthread_mutex_lock(&s->lock);
 	while (!s->stop) {
-		struct work *w = source_take_work(s);
+		struct source_work *w = source_take_work(s);
 		if (!w) {
 			pthread_cond_wait(&s->work_there, &s->lock);
 			continue;

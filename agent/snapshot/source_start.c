@@ -29,14 +29,14 @@ static int note(void *ctx, const char *name, struct err *e)
 /* Keeps a complete copy of the previous process, so that its receivers can continue. */
 static bool keep(struct snapshot_source *s, const char *dir)
 {
-	struct copy *c = calloc(1, sizeof *c);
+	struct snapshot_copy *c = calloc(1, sizeof *c);
 	struct err e;
 
 	if (!c || manifest_load(&c->m, s->o.disk, dir, &e) < 0) {
 		free(c);
 		return false;
 	}
-	struct copy **slot = NULL;
+	struct snapshot_copy **slot = NULL;
 	for (unsigned i = 0; c->m.group < s->o.groups_n && i < SOURCE_COPIES_MAX; i++) {
 		if (!s->groups[c->m.group].copies[i])
 			slot = &s->groups[c->m.group].copies[i];
@@ -102,7 +102,7 @@ void snapshot_source_free(struct snapshot_source *s)
 		return;
 	for (uint32_t g = 0; g < s->o.groups_n; g++) {
 		for (unsigned i = 0; i < SOURCE_COPIES_MAX; i++) {
-			struct copy *c = s->groups[g].copies[i];
+			struct snapshot_copy *c = s->groups[g].copies[i];
 			if (c)
 				manifest_done(&c->m);
 			free(c);

@@ -15,7 +15,7 @@
 
 /* A finished copy. The thread that removes it, either of the two, first takes it off its list under
  * the lock. */
-struct copy {
+struct snapshot_copy {
 	struct manifest m;
 	char dir[SOURCE_PATH_MAX];
 	uint64_t read_ms; /* when it was last requested */
@@ -30,8 +30,8 @@ struct make {
 	uint64_t need; /* answered by the copy of this pin or a later one */
 };
 
-struct source_group {
-	struct copy *copies[SOURCE_COPIES_MAX];
+struct snapshot_group {
+	struct snapshot_copy *copies[SOURCE_COPIES_MAX];
 	enum { MAKING_NOT, MAKING_PIN, MAKING_COPY } making;
 	bool opened; /* a receiver waits for the copy that is being made */
 	uint64_t copying_index;
@@ -42,8 +42,8 @@ struct source_group {
 	struct err why;	  /* code not 0: the last copy failed, and no requester was told yet */
 };
 
-struct work {
-	struct work *next;
+struct source_work {
+	struct source_work *next;
 	uint32_t group;
 	uint64_t pin;
 	struct store_snapshot *pinned;
@@ -51,8 +51,8 @@ struct work {
 	struct raft_config config;
 };
 
-struct ask {
-	struct ask *next;
+struct source_request {
+	struct source_request *next;
 	struct buf body;
 	void (*reply)(void *ctx, struct slice body);
 	void *ctx;
@@ -66,26 +66,27 @@ struct snapshot_source {
 	pthread_t answers, copier;
 	bool running, copying; /* the threads are running */
 	bool stop;
-	struct ask *asks, **asks_last;
+	struct source_request *asks, **asks_last;
 	unsigned asks_n;
-	struct work *work, **work_last;
+	struct source_work *work, **work_last;
 	uint64_t sweep_ms;			 /* the answering thread's */
 	uint8_t chunk[SNAPSHOT_CHUNK_BYTES_MAX]; /* the answering thread's */
-	struct source_group groups[SOURCE_GROUPS_MAX];
+	struct snapshot_group groups[SOURCE_GROUPS_MAX];
 };
 
 /* In source.c. The caller holds the lock: */
-struct copy *source_newest(struct snapshot_source *s, uint32_t group);
+struct snapshot_copy *source_newest(struct snapshot_source *s, uint32_t group);
 /* Without the lock: removes copies that were not read for older_ms, or newest_ms for the newest
  * copy of each group. */
 void source_sweep(struct snapshot_source *s, uint64_t older_ms, uint64_t newest_ms);
 /* Without the lock: adds the copy, and if the group has its maximum, replaces the least recently
  * read. */
-void source_add(struct snapshot_source *s, uint32_t group, struct copy *take_copy);
+void source_add(struct snapshot_source *s, uint32_t group, struct snapshot_copy *take_copy);
 
 /* In source_make.c. The caller holds the lock; true: it must call `pin` after releasing it. */
-bool source_want(struct source_group *g);
-struct work *source_take_work(struct snapshot_source *s); /* with the lock; NULL: nothing to do */
+bool source_want(struct snapshot_group *g);
+struct source_work *
+source_take_work(struct snapshot_source *s); /* with the lock; NULL: nothing to do */
 /* Without the lock: answers the requests that the copy of this pin, or its failure, settles. */
 void source_answer_makes(struct snapshot_source *s, uint32_t group, uint64_t pin,
 			 const struct manifest *m, const struct err *why);

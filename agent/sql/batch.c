@@ -4,9 +4,9 @@
 
 #include <stdlib.h>
 
-int batch_init(struct batch *b, struct slice sql, uint32_t params_n, struct err *e)
+int batch_init(struct sql_batch *b, struct slice sql, uint32_t params_n, struct err *e)
 {
-	*b = (struct batch){.sql = sql, .params_n = params_n};
+	*b = (struct sql_batch){.sql = sql, .params_n = params_n};
 	if (params_n == 0)
 		return 0;
 	b->local = calloc(2 * (size_t)params_n, sizeof *b->local);
@@ -16,14 +16,14 @@ int batch_init(struct batch *b, struct slice sql, uint32_t params_n, struct err 
 	return 0;
 }
 
-void batch_done(struct batch *b)
+void batch_done(struct sql_batch *b)
 {
 	free(b->local);
 	b->local = b->used = NULL;
 }
 
 /* Returns the parameter's position in the list, from 0. */
-static int which(struct batch *b, struct slice text, uint32_t *ret_at, struct err *e)
+static int which(struct sql_batch *b, struct slice text, uint32_t *ret_at, struct err *e)
 {
 	uint64_t number = 0;
 
@@ -49,7 +49,7 @@ static int which(struct batch *b, struct slice text, uint32_t *ret_at, struct er
 	return 0;
 }
 
-static int put_param(struct batch *b, struct slice text, struct buf *out, struct err *e)
+static int put_param(struct sql_batch *b, struct slice text, struct buf *out, struct err *e)
 {
 	uint32_t at = 0;
 	int rc = which(b, text, &at, e);
@@ -73,7 +73,7 @@ static bool is_trigger(struct slice sql, size_t at)
 	       token_follows(sql, at, "CREATE TEMPORARY TRIGGER");
 }
 
-int batch_next(struct batch *b, struct buf *text, struct err *e)
+int batch_next(struct sql_batch *b, struct buf *text, struct err *e)
 {
 	struct token t, before = {0}, before_that = {0};
 	int rc = 0;

@@ -14,7 +14,7 @@
 #include "common/buf.h"
 #include "common/err.h"
 
-struct batch {
+struct sql_batch {
 	struct slice sql;
 	size_t at;
 	uint32_t params_n; /* in the list */
@@ -25,11 +25,11 @@ struct batch {
 	uint32_t used_n;
 };
 
-int batch_init(struct batch *b, struct slice sql, uint32_t params_n, struct err *e);
-void batch_done(struct batch *b);
+int batch_init(struct sql_batch *b, struct slice sql, uint32_t params_n, struct err *e);
+void batch_done(struct sql_batch *b);
 
 /* Returns 1 and appends the next statement to *text, or 0 if none is left. ERR_INVALID: a parameter
  * is not in the list, or has a name. */
-int batch_next(struct batch *b, struct buf *text, struct err *e);
+int batch_next(struct sql_batch *b, struct buf *text, struct err *e);
 
 #endif

@@ -11,24 +11,24 @@
 #include <string.h>
 #include <strings.h>
 
-struct reading {
+struct command_parser {
 	struct slice sql;
 	size_t at;
 	struct command *c;
 	struct err *e;
 };
 
-static struct token next(struct reading *r)
+static struct token next(struct command_parser *r)
 {
 	return token_next(r->sql, &r->at);
 }
 
-static bool take(struct reading *r, const char *pattern)
+static bool take(struct command_parser *r, const char *pattern)
 {
 	return token_take(r->sql, &r->at, pattern);
 }
 
-static int expected(struct reading *r, const char *what)
+static int expected(struct command_parser *r, const char *what)
 {
 	struct token t = token_peek(r->sql, r->at);
 
@@ -38,20 +38,20 @@ static int expected(struct reading *r, const char *what)
 		       (int)(t.text.n < 60 ? t.text.n : 60), (const char *)t.text.p);
 }
 
-static int unsupported(struct reading *r, const char *what, const char *instead)
+static int unsupported(struct command_parser *r, const char *what, const char *instead)
 {
 	return err_set(r->e, ERR_UNSUPPORTED, "%s is not supported, and nothing was changed; %s",
 		       what, instead);
 }
 
-static int finish(struct reading *r)
+static int finish(struct command_parser *r)
 {
 	take(r, ";");
 	return token_peek(r->sql, r->at).kind == TOKEN_END ? 0 : expected(r, "end of statement");
 }
 
 /* The end of a statement on an account, where MySQL has more clauses. */
-static int finish_account(struct reading *r)
+static int finish_account(struct command_parser *r)
 {
 	if (take(r, ","))
 		return unsupported(r, "a list of accounts", "use one statement for each");
@@ -73,7 +73,7 @@ static int finish_account(struct reading *r)
 }
 
 /* After the @: 'host', or a bare localhost, % or 10.1.2.3. */
-static bool take_host(struct reading *r, char *ret_host, size_t size)
+static bool take_host(struct command_parser *r, char *ret_host, size_t size)
 {
 	size_t n = 0;
 
@@ -88,7 +88,7 @@ static bool take_host(struct reading *r, char *ret_host, size_t size)
 }
 
 /* 'alice', "alice" or alice, perhaps with a host. */
-static int take_user(struct reading *r)
+static int take_user(struct command_parser *r)
 {
 	size_t at = r->at;
 	struct token t = token_next(r->sql, &at);
@@ -111,7 +111,7 @@ static int take_user(struct reading *r)
 	return account_make(name, host, r->c->user, r->e);
 }
 
-static int take_role(struct reading *r)
+static int take_role(struct command_parser *r)
 {
 	static const struct {
 		const char *word;
@@ -135,7 +135,7 @@ static int take_role(struct reading *r)
 }
 
 /* One privilege, whose name may have several words. */
-static int take_privilege(struct reading *r)
+static int take_privilege(struct command_parser *r)
 {
 	static const char others[] =
 		",GRANT OPTION,SUPER,PROCESS,RELOAD,FILE,SHUTDOWN,PROXY,CREATE USER,SHOW DATABASES,"
@@ -172,7 +172,7 @@ static int take_privilege(struct reading *r)
 	return 0;
 }
 
-static int take_password(struct reading *r)
+static int take_password(struct command_parser *r)
 {
 	struct token t = token_peek(r->sql, r->at);
 	size_t size = r->c->password_is_hash ? sizeof r->c->password : 257;
@@ -191,7 +191,7 @@ static int take_password(struct reading *r)
 }
 
 /* A salt can have any characters, so MySQL also writes hashes as 0x…. */
-static int take_mysql_hash(struct reading *r)
+static int take_mysql_hash(struct command_parser *r)
 {
 	struct slice digits = token_peek(r->sql, r->at).text;
 
@@ -205,7 +205,7 @@ static int take_mysql_hash(struct reading *r)
 }
 
 /* After IDENTIFIED. Every password works with both plugins. */
-static int take_identification(struct reading *r)
+static int take_identification(struct command_parser *r)
 {
 	if (take(r, "with")) {
 		struct token plugin = next(r);
@@ -220,7 +220,7 @@ static int take_identification(struct reading *r)
 }
 
 /* Takes a clause of MySQL's that is true of every account. */
-static bool take_default(struct reading *r)
+static bool take_default(struct command_parser *r)
 {
 	static const char *const clauses[] = {"require none",
 					      "account unlock",
@@ -237,7 +237,7 @@ static bool take_default(struct reading *r)
 	return false;
 }
 
-static int user_clauses(struct reading *r)
+static int user_clauses(struct command_parser *r)
 {
 	bool alters = r->c->verb == COMMAND_ALTER_USER;
 	int rc = 0;
@@ -269,13 +269,13 @@ static int user_clauses(struct reading *r)
 	return rc ? rc : finish(r);
 }
 
-static bool take_current_user(struct reading *r)
+static bool take_current_user(struct command_parser *r)
 {
 	return take(r, "current_user ( )") || take(r, "current_user");
 }
 
 /* ALTER USER USER() …; the account stays empty. */
-static int own_user_clauses(struct reading *r)
+static int own_user_clauses(struct command_parser *r)
 {
 	struct command *c = r->c;
 	int rc = user_clauses(r);
@@ -287,7 +287,7 @@ static int own_user_clauses(struct reading *r)
 	return rc;
 }
 
-static int parse_user(struct reading *r, enum command_verb verb)
+static int parse_user(struct command_parser *r, enum command_verb verb)
 {
 	struct command *c = r->c;
 
@@ -321,7 +321,7 @@ static void unescape(char *name)
 		memmove(p, p + 1, strlen(p));
 }
 
-static int take_table(struct reading *r)
+static int take_table(struct command_parser *r)
 {
 	struct command *c = r->c;
 	char table[PRIVILEGES_TABLE_MAX];
@@ -343,7 +343,7 @@ static int take_table(struct reading *r)
 	return 0;
 }
 
-static int take_place(struct reading *r)
+static int take_place(struct command_parser *r)
 {
 	struct command *c = r->c;
 
@@ -366,7 +366,7 @@ static int take_place(struct reading *r)
 	return c->bare || take(r, "*") ? 0 : take_table(r);
 }
 
-static int parse_grant(struct reading *r, enum command_verb verb)
+static int parse_grant(struct command_parser *r, enum command_verb verb)
 {
 	struct command *c = r->c;
 	bool grants = verb == COMMAND_GRANT;
@@ -395,14 +395,14 @@ static int parse_grant(struct reading *r, enum command_verb verb)
 }
 
 /* [FOR account]; the caller's own stays empty. */
-static int take_for_user(struct reading *r)
+static int take_for_user(struct command_parser *r)
 {
 	if (!take(r, "for") || take_current_user(r))
 		return 0;
 	return take_user(r);
 }
 
-static int parse_show_grants(struct reading *r)
+static int parse_show_grants(struct command_parser *r)
 {
 	int rc = take_for_user(r);
 
@@ -411,7 +411,7 @@ static int parse_show_grants(struct reading *r)
 }
 
 /* MariaDB writes PASSWORD('text'), and takes a plain string for a hash. */
-static int parse_set_password(struct reading *r)
+static int parse_set_password(struct command_parser *r)
 {
 	const char *text = r->c->password;
 	int rc = take_for_user(r);
@@ -431,7 +431,7 @@ static int parse_set_password(struct reading *r)
 	return finish(r);
 }
 
-static int parse_lock(struct reading *r)
+static int parse_lock(struct command_parser *r)
 {
 	static const char *const words[] = {"take", "give", "see", "renew", "list", "clear"};
 	unsigned i = 0;
@@ -445,7 +445,7 @@ static int parse_lock(struct reading *r)
 	return finish(r);
 }
 
-static int parse_event(struct reading *r)
+static int parse_event(struct command_parser *r)
 {
 	static const char *const words[] = {"list",   "times",	"approve", "claim",
 					    "update", "forget", "switch"};
@@ -457,7 +457,7 @@ static int parse_event(struct reading *r)
 	return expected(r, "LIST, TIMES, APPROVE, CLAIM, UPDATE, FORGET or SWITCH");
 }
 
-static int parse_variables(struct reading *r)
+static int parse_variables(struct command_parser *r)
 {
 	static const char *const words[] = {"set", "reset", "await"};
 
@@ -468,7 +468,7 @@ static int parse_variables(struct reading *r)
 	return expected(r, "SET, RESET or AWAIT");
 }
 
-static bool take_id(struct reading *r, uint64_t *ret_id)
+static bool take_id(struct command_parser *r, uint64_t *ret_id)
 {
 	struct token t = next(r);
 	char digits[24], *end;
@@ -478,7 +478,7 @@ static bool take_id(struct reading *r, uint64_t *ret_id)
 	return t.text.n > 0 && (size_t)(end - digits) == t.text.n;
 }
 
-static int take_node(struct reading *r)
+static int take_node(struct command_parser *r)
 {
 	struct token t = token_peek(r->sql, r->at);
 	uint64_t id;
@@ -492,7 +492,7 @@ static int take_node(struct reading *r)
 	return 0;
 }
 
-static int parse_set_node(struct reading *r)
+static int parse_set_node(struct command_parser *r)
 {
 	struct command *c = r->c;
 	int rc = take(r, "node") ? take_node(r) : expected(r, "NODE");
@@ -511,7 +511,7 @@ static int parse_set_node(struct reading *r)
 	return c->has_priority || c->has_zone ? finish(r) : expected(r, "PRIORITY or ZONE");
 }
 
-static int parse_pin(struct reading *r, bool pins)
+static int parse_pin(struct command_parser *r, bool pins)
 {
 	struct command *c = r->c;
 	int rc = 0;
@@ -525,7 +525,7 @@ static int parse_pin(struct reading *r, bool pins)
 	return rc ? rc : finish(r);
 }
 
-static int parse_cluster(struct reading *r)
+static int parse_cluster(struct command_parser *r)
 {
 	struct command *c = r->c;
 
@@ -572,7 +572,7 @@ static int parse_cluster(struct reading *r)
 }
 
 /* TABLES a, b. A lock needs a session, which only the MySQL protocol has. */
-static int parse_flush(struct reading *r)
+static int parse_flush(struct command_parser *r)
 {
 	char name[512];
 
@@ -596,7 +596,7 @@ static int parse_flush(struct reading *r)
 	return finish(r);
 }
 
-static int parse_kill(struct reading *r)
+static int parse_kill(struct command_parser *r)
 {
 	r->c->verb = COMMAND_KILL;
 	if (!take(r, "session") && !take(r, "connection"))
@@ -623,7 +623,7 @@ static bool reads_system(struct slice sql)
 int command_parse(struct slice sql, struct command *ret_command, struct err *e)
 {
 	static const char *const writes[] = {"INSERT", "UPDATE", "DELETE", NULL};
-	struct reading r = {.sql = sql, .c = ret_command, .e = e};
+	struct command_parser r = {.sql = sql, .c = ret_command, .e = e};
 	struct token first = token_peek(sql, 0);
 	bool queries = token_is_word(first, "SELECT") || token_is_word(first, "WITH");
 

@@ -11,28 +11,28 @@
 
 #define ID_DIGITS_MAX 18
 
-struct reading {
+struct conflict_parser {
 	struct slice sql;
 	size_t at;
 };
 
-static bool take(struct reading *r, const char *word)
+static bool take(struct conflict_parser *r, const char *word)
 {
 	return token_take(r->sql, &r->at, word);
 }
 
-static bool take_name(struct reading *r, bool strings, char *ret_name, size_t size)
+static bool take_name(struct conflict_parser *r, bool strings, char *ret_name, size_t size)
 {
 	return token_name(token_next(r->sql, &r->at), strings, ret_name, size) && ret_name[0];
 }
 
-static bool ends(struct reading *r)
+static bool ends(struct conflict_parser *r)
 {
 	take(r, ";");
 	return token_peek(r->sql, r->at).kind == TOKEN_END;
 }
 
-static bool take_id(struct reading *r, int64_t *ret_id)
+static bool take_id(struct conflict_parser *r, int64_t *ret_id)
 {
 	struct slice digits = token_next(r->sql, &r->at).text;
 
@@ -45,7 +45,7 @@ static bool take_id(struct reading *r, int64_t *ret_id)
 	return *ret_id > 0;
 }
 
-static int parse_conflict(struct reading *r, struct conflict_statement *c, struct err *e)
+static int parse_conflict(struct conflict_parser *r, struct conflict_statement *c, struct err *e)
 {
 	bool all = c->verb == CONFLICT_DISCARD && take(r, "conflicts");
 	bool is_named = all || (take(r, "conflict") && take_id(r, &c->id));
@@ -59,7 +59,7 @@ static int parse_conflict(struct reading *r, struct conflict_statement *c, struc
 		       "or DISCARD CONFLICTS, with an id from system.conflicts");
 }
 
-static int parse_alter(struct reading *r, struct conflict_statement *c, struct err *e)
+static int parse_alter(struct conflict_parser *r, struct conflict_statement *c, struct err *e)
 {
 	if (!take_name(r, false, c->table, sizeof c->table))
 		return 0;
@@ -89,7 +89,7 @@ static int parse_alter(struct reading *r, struct conflict_statement *c, struct e
 
 int conflict_statement_parse(struct slice sql, struct conflict_statement *ret, struct err *e)
 {
-	struct reading r = {sql, 0};
+	struct conflict_parser r = {sql, 0};
 	struct token first = token_next(sql, &r.at);
 
 	ret->verb = token_is_word(first, "retry")     ? CONFLICT_RETRY
@@ -106,7 +106,7 @@ int conflict_statement_parse(struct slice sql, struct conflict_statement *ret, s
 /* --- corrections --- */
 
 struct correcting {
-	struct reading r;
+	struct conflict_parser r;
 	const struct sql_statement *s;
 	unsigned long params_n; /* the highest number so far */
 	uint8_t *space;		/* as long as the text: a token's content is at its offset */
@@ -204,7 +204,7 @@ static bool take_assignment(struct correcting *k, struct conflict_correction *c)
 /* After a SET. */
 static bool take_clause(struct correcting *k)
 {
-	struct reading *r = &k->r;
+	struct conflict_parser *r = &k->r;
 	size_t from = k->n;
 	int64_t first = 0, last = 0;
 

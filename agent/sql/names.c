@@ -8,7 +8,7 @@
 
 #define DEPTH_MAX 64 /* names of namespaces inside deeper parentheses are ignored */
 
-struct reading {
+struct name_scanner {
 	struct slice sql;
 	size_t at;
 	size_t kept; /* the text up to here is in *out */
@@ -37,14 +37,14 @@ bool names_may_change(struct slice sql, bool plain)
 }
 
 /* Copies the text up to `from` and skips the part from there to `to`. */
-static void leave_out(struct reading *r, const uint8_t *from, const uint8_t *to)
+static void leave_out(struct name_scanner *r, const uint8_t *from, const uint8_t *to)
 {
 	buf_append(r->out, r->sql.p + r->kept, (size_t)(from - (r->sql.p + r->kept)));
 	r->kept = (size_t)(to - r->sql.p);
 }
 
 /* Whether the table already has an alias. */
-static bool has_alias(const struct reading *r)
+static bool has_alias(const struct name_scanner *r)
 {
 	static const char *const others[] = {
 		"on",	     "where",	  "join",    "inner",  "left",	 "right",   "full",
@@ -57,7 +57,7 @@ static bool has_alias(const struct reading *r)
 }
 
 /* Writes table@user AS table, if an alias is allowed here. */
-static void put_own(struct reading *r, struct token t, const char *name, const char *user)
+static void put_own(struct name_scanner *r, struct token t, const char *name, const char *user)
 {
 	static const char *const aliased[] = {"from", "join", "into", "update", NULL};
 
@@ -69,7 +69,7 @@ static void put_own(struct reading *r, struct token t, const char *name, const c
 }
 
 /* Why the user's own table cannot be put in this place; NULL: it can. */
-static const char *own_refusal(const struct reading *r)
+static const char *own_refusal(const struct name_scanner *r)
 {
 
 	if (r->drop)
@@ -83,7 +83,7 @@ static const char *own_refusal(const struct reading *r)
 	return NULL;
 }
 
-static int own_table(struct reading *r, struct token t)
+static int own_table(struct name_scanner *r, struct token t)
 {
 	char name[NAMES_TABLE_BYTES];
 
@@ -122,7 +122,7 @@ static bool is_query_name(struct slice sql, const char *name)
 }
 
 /* Is the name without a qualifier that of a stored table, in a place where it could have one? */
-static bool is_unqualified(const struct reading *r, struct token t)
+static bool is_unqualified(const struct name_scanner *r, struct token t)
 {
 	static const char *const keywords[] = {"select",  "values",   "with", "set",
 					       "cascade", "restrict", "no",   NULL};
@@ -138,7 +138,7 @@ static bool is_unqualified(const struct reading *r, struct token t)
 	return !is_query_name(r->sql, name);
 }
 
-static void report_use(const struct reading *r, struct token t)
+static void report_use(const struct name_scanner *r, struct token t)
 {
 	static const char *const defined[] = {"index", "view", "trigger", "references", NULL};
 	char name[NAMES_TABLE_BYTES];
@@ -153,7 +153,7 @@ static void report_use(const struct reading *r, struct token t)
 }
 
 /* Handles a name where a table is expected. */
-static int table(struct reading *r, struct token t)
+static int table(struct name_scanner *r, struct token t)
 {
 	char name[SQL_NAMESPACE_MAX];
 	size_t at = r->at;
@@ -177,7 +177,7 @@ static int table(struct reading *r, struct token t)
 }
 
 /* Handles namespace.table.column. */
-static void column(struct reading *r, struct token t)
+static void column(struct name_scanner *r, struct token t)
 {
 	char name[SQL_NAMESPACE_MAX];
 	size_t at = r->at, behind;
@@ -194,7 +194,7 @@ static void column(struct reading *r, struct token t)
 }
 
 /* Handles WITH (TYPE = 'SHARED') after CREATE TABLE t(…). */
-static int with(struct reading *r, struct token with)
+static int with(struct name_scanner *r, struct token with)
 {
 	size_t before = r->at;
 	char type[16] = "";
@@ -218,7 +218,8 @@ static int with(struct reading *r, struct token with)
 }
 
 /* Whether a table name follows. *ret_from: more may follow after commas. */
-static bool introduces(const struct reading *r, struct token t, struct token before, bool *ret_from)
+static bool introduces(const struct name_scanner *r, struct token t, struct token before,
+		       bool *ret_from)
 {
 	static const char *const always[] = {"join", "into", "update", "table", "references", NULL};
 	static const char *const create[] = {"index", "view", "trigger", NULL};
@@ -228,7 +229,7 @@ static bool introduces(const struct reading *r, struct token t, struct token bef
 	       (r->on && token_is_word(t, "on"));
 }
 
-static void note_depth(struct reading *r, struct token t)
+static void note_depth(struct name_scanner *r, struct token t)
 {
 	static const char *const ends[] = {"where",	"group",     "order",  "limit", "having",
 					   "union",	"intersect", "except", "set",	"select",
@@ -243,7 +244,7 @@ static void note_depth(struct reading *r, struct token t)
 }
 
 /* `first`: the statement's first token, which has just been read. */
-static void begin_statement(struct reading *r, struct token first)
+static void begin_statement(struct name_scanner *r, struct token first)
 {
 	static const char *const skipped[] = {"temp", "temporary", "unique", NULL};
 	size_t at = r->at;
@@ -268,7 +269,7 @@ static bool is_between(struct token t, struct token before)
 	return token_is_any(t, words) || token_is_word(before, "or");
 }
 
-static int read_all(struct reading *r)
+static int read_all(struct name_scanner *r)
 {
 	struct token t, before = {0};
 	bool expected = false, from;
@@ -311,12 +312,12 @@ int names_resolve(struct slice sql, names_is_namespace *is_namespace, void *ctx,
 {
 	char found[SQL_NAMESPACE_MAX];
 	struct buf unused;
-	struct reading r = {.sql = sql,
-			    .out = &unused,
-			    .is_namespace = is_namespace,
-			    .ctx = ctx,
-			    .namespace = found,
-			    .e = e};
+	struct name_scanner r = {.sql = sql,
+				 .out = &unused,
+				 .is_namespace = is_namespace,
+				 .ctx = ctx,
+				 .namespace = found,
+				 .e = e};
 
 	if (!any && private_named(sql, NULL, NULL))
 		return err_set(e, ERR_AUTH, "only admins can use tables with @ in their names");
@@ -329,13 +330,13 @@ int names_resolve(struct slice sql, names_is_namespace *is_namespace, void *ctx,
 	if (rc)
 		return rc;
 	bool per_user = r.per_user;
-	r = (struct reading){.sql = sql,
-			     .per_user = per_user,
-			     .out = out,
-			     .is_namespace = is_namespace,
-			     .ctx = ctx,
-			     .namespace = found,
-			     .e = e};
+	r = (struct name_scanner){.sql = sql,
+				  .per_user = per_user,
+				  .out = out,
+				  .is_namespace = is_namespace,
+				  .ctx = ctx,
+				  .namespace = found,
+				  .e = e};
 	rc = read_all(&r);
 	if (rc)
 		return rc;
@@ -346,7 +347,7 @@ int names_resolve(struct slice sql, names_is_namespace *is_namespace, void *ctx,
 
 bool names_target_is_unqualified(struct slice sql)
 {
-	struct reading r = {.sql = sql};
+	struct name_scanner r = {.sql = sql};
 	struct token t, before = {0};
 	bool expected = false, from;
 
@@ -385,12 +386,12 @@ int names_survey(struct slice sql, char ret_namespace[SQL_NAMESPACE_MAX], bool *
 {
 	char found[SQL_NAMESPACE_MAX] = "";
 	struct buf unused;
-	struct reading r = {.sql = sql,
-			    .out = &unused,
-			    .is_namespace = is_any,
-			    .namespace = found,
-			    .surveys = true,
-			    .e = e};
+	struct name_scanner r = {.sql = sql,
+				 .out = &unused,
+				 .is_namespace = is_any,
+				 .namespace = found,
+				 .surveys = true,
+				 .e = e};
 
 	buf_init(&unused, 2 * sql.n + 64);
 	int rc = read_all(&r);
@@ -408,7 +409,7 @@ void names_used(struct slice sql, void (*take)(void *ctx, const char *name), voi
 	struct buf unused;
 
 	buf_init(&unused, 0);
-	read_all(&(struct reading){
+	read_all(&(struct name_scanner){
 		.sql = sql, .out = &unused, .namespace = none, .take = take, .ctx = ctx});
 	buf_done(&unused);
 }
@@ -441,12 +442,12 @@ bool names_dropped(struct slice sql, char *ret_name, size_t size)
 int names_own(struct slice sql, const char *table, const char *user, struct buf *out, struct err *e)
 {
 	char none[SQL_NAMESPACE_MAX] = "";
-	struct reading r = {.sql = sql,
-			    .out = out,
-			    .namespace = none,
-			    .own_table = table,
-			    .own_user = user,
-			    .e = e};
+	struct name_scanner r = {.sql = sql,
+				 .out = out,
+				 .namespace = none,
+				 .own_table = table,
+				 .own_user = user,
+				 .e = e};
 	int rc = read_all(&r);
 
 	if (rc)

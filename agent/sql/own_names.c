@@ -137,7 +137,7 @@ struct slice own_names_table(const struct own_names *o, bool trigger, const char
 	return slice_str("");
 }
 
-struct scan {
+struct own_names_scan {
 	struct slice sql;
 	size_t from, at;		 /* before and after `t` */
 	struct token t, before, earlier; /* the last three */
@@ -147,7 +147,7 @@ struct scan {
 	bool subquery_hides; /* which may give the table's name to something else */
 };
 
-static bool next(struct scan *s)
+static bool next(struct own_names_scan *s)
 {
 	s->earlier = s->before;
 	s->before = s->t;
@@ -164,7 +164,7 @@ static bool next(struct scan *s)
 }
 
 /* Is the token the table in ANALYZE t, PRAGMA table_info(t), pragma_table_info('t') and so on? */
-static bool is_subject(const struct scan *s)
+static bool is_subject(const struct own_names_scan *s)
 {
 	static const char *const pragmas[] = {
 		"table_info",	   "table_xinfo",      "table_list",
@@ -182,12 +182,12 @@ static bool is_subject(const struct scan *s)
 }
 
 /* Is it the table in `table.column`, where the alias that names_own() adds does not apply? */
-static bool is_qualifier(struct scan *s, const char *table)
+static bool is_qualifier(struct own_names_scan *s, const char *table)
 {
 	if (s->unaliased && s->at > s->subquery_end && token_is_char(s->before, '(') &&
 	    (token_is_word(s->t, "select") || token_is_word(s->t, "with"))) {
 		s->subquery_end = s->at;
-		struct scan inner = {.sql = token_take_group(s->sql, &s->subquery_end)};
+		struct own_names_scan inner = {.sql = token_take_group(s->sql, &s->subquery_end)};
 		for (s->subquery_hides = false; !s->subquery_hides && next(&inner);)
 			s->subquery_hides = token_is_name(inner.t, true, slice_str(table)) &&
 					    !token_follows(inner.sql, inner.at, ".");
@@ -201,7 +201,7 @@ void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)
 	char name[SQL_OBJECT_NAME_BYTES], stored[2 * SQL_OBJECT_NAME_BYTES];
 	size_t kept = 0;
 
-	for (struct scan s = {.sql = sql}; next(&s);) {
+	for (struct own_names_scan s = {.sql = sql}; next(&s);) {
 		struct sql_object p = {.name = s.t, .after = s.at};
 		bool named = false;
 		if (s.t.text.p == s.verb.text.p)
@@ -229,7 +229,7 @@ void own_names_tables(struct slice sql, own_names_take *used, own_names_take *st
 	char name[NAMES_TABLE_BYTES];
 
 	names_used(sql, used, ctx);
-	for (struct scan s = {.sql = sql}; next(&s);) {
+	for (struct own_names_scan s = {.sql = sql}; next(&s);) {
 		bool references = token_is_word(s.before, "references");
 		if ((references || is_subject(&s)) && token_name(s.t, true, name, sizeof name))
 			(references ? stored : used)(ctx, name);

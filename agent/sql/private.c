@@ -9,7 +9,7 @@
 
 #define DEPTH_MAX 128 /* SQLite's parser rejects deeper nesting */
 
-struct looking {
+struct private_scan {
 	struct slice sql;
 	size_t at;
 	struct token before;
@@ -22,7 +22,7 @@ struct looking {
 	bool is_virtual, module, content;
 };
 
-static void expect(struct looking *l, bool listed)
+static void expect(struct private_scan *l, bool listed)
 {
 	l->expected = true;
 	l->listed = listed;
@@ -31,7 +31,7 @@ static void expect(struct looking *l, bool listed)
 }
 
 /* Tokens allowed between the keyword that announces a table and its name. */
-static bool is_between(const struct looking *l, struct token t)
+static bool is_between(const struct private_scan *l, struct token t)
 {
 	static const char *const words[] = {"if", "not", "exists", "or", NULL};
 	static const char *const actions[] = {"ignore", "replace",  "abort",
@@ -41,7 +41,7 @@ static bool is_between(const struct looking *l, struct token t)
 	       (token_is_word(l->before, "or") && token_is_any(t, actions));
 }
 
-static void open_parenthesis(struct looking *l)
+static void open_parenthesis(struct private_scan *l)
 {
 	static const char *const queries[] = {"select", "values", "with", NULL};
 	bool tables = l->expected && l->listed && !token_is_any(token_peek(l->sql, l->at), queries);
@@ -52,7 +52,7 @@ static void open_parenthesis(struct looking *l)
 }
 
 /* Keywords and signs that determine what follows. */
-static void follow(struct looking *l, struct token t)
+static void follow(struct private_scan *l, struct token t)
 {
 	static const char *const single[] = {"into",	"update",  "table", "references", "in",
 					     "analyze", "reindex", "view",  NULL};
@@ -84,7 +84,7 @@ static void follow(struct looking *l, struct token t)
 
 /* A module's arguments are not table names, except that a full-text index may use another table's
  * content. FTS5 also accepts an abbreviated option name. */
-static bool is_content(struct looking *l, struct token t)
+static bool is_content(struct private_scan *l, struct token t)
 {
 	if (t.kind == TOKEN_WORD && t.text.n <= strlen("content") &&
 	    strncasecmp("content", (const char *)t.text.p, t.text.n) == 0 &&
@@ -103,7 +103,7 @@ static struct slice unquoted(struct token t)
 }
 
 /* The next token; *ret_table: it is in the place of a table's name. */
-static struct token next(struct looking *l, bool *ret_table)
+static struct token next(struct private_scan *l, bool *ret_table)
 {
 	struct token t = token_next(l->sql, &l->at);
 	bool named = t.kind != TOKEN_OTHER && t.kind != TOKEN_PARAM;
@@ -111,7 +111,7 @@ static struct token next(struct looking *l, bool *ret_table)
 	*ret_table = false;
 	l->module |= l->is_virtual && token_is_word(t, "using");
 	if (token_is_char(t, ';')) {
-		*l = (struct looking){.sql = l->sql, .at = l->at};
+		*l = (struct private_scan){.sql = l->sql, .at = l->at};
 	} else if (l->module) {
 		*ret_table = is_content(l, t);
 	} else if (l->expected && named && !is_between(l, t)) {
@@ -129,7 +129,7 @@ static struct token next(struct looking *l, bool *ret_table)
 
 bool private_named(struct slice sql, bool (*take)(void *ctx, struct slice name), void *ctx)
 {
-	struct looking l = {.sql = sql};
+	struct private_scan l = {.sql = sql};
 	struct token t;
 	bool table;
 
@@ -145,7 +145,7 @@ bool private_named(struct slice sql, bool (*take)(void *ctx, struct slice name),
 
 bool private_tables(struct slice sql, bool (*take)(void *ctx, struct slice name), void *ctx)
 {
-	struct looking l = {.sql = sql};
+	struct private_scan l = {.sql = sql};
 	struct token t;
 	bool table;
 
@@ -195,7 +195,7 @@ bool private_checks_table(struct slice sql)
 
 bool private_temporary(struct slice sql, const char *own)
 {
-	struct looking l = {.sql = sql};
+	struct private_scan l = {.sql = sql};
 	struct token t;
 	bool table, drops = false;
 

@@ -11,29 +11,29 @@
 #define NAME(s) (int)((s).n < 128 ? (s).n : 128), (const char *)(s).p
 
 /* One of the statements in a request's texts. Those in the body of a trigger count too. */
-struct statement {
+struct routed_statement {
 	struct slice sql; /* up to its semicolon */
 	struct token verb;
 	bool creates_table; /* or a view, whose name this is: */
 	char name[SQL_OBJECT_NAME_BYTES];
 };
 
-struct walk {
+struct route_walk {
 	struct sql_cursor cursor;
 	struct slice text;
 	size_t at;
 };
 
-static struct walk walk_of(const struct sql_request *q)
+static struct route_walk walk_of(const struct sql_request *q)
 {
-	struct walk w = {0};
+	struct route_walk w = {0};
 
 	sql_cursor_init(&w.cursor, q);
 	return w;
 }
 
 /* Moves on to the next text that is not a repetition. */
-static bool next_text(struct walk *w)
+static bool next_text(struct route_walk *w)
 {
 	struct sql_statement s;
 
@@ -47,7 +47,7 @@ static bool next_text(struct walk *w)
 	return false;
 }
 
-static bool next_statement(struct walk *w, struct statement *s)
+static bool next_statement(struct route_walk *w, struct routed_statement *s)
 {
 	static const char *const skipped[] = {"temp", "temporary", "virtual", NULL};
 	static const char *const kinds[] = {"table", "view", NULL};
@@ -77,7 +77,7 @@ static bool is_definition(void *ctx, struct slice table)
 	return table.n && table.p[table.n - 1] == '@';
 }
 
-static bool changes_definition(const struct statement *s)
+static bool changes_definition(const struct routed_statement *s)
 {
 	static const char *const verbs[] = {"create", "alter", "drop", NULL};
 
@@ -108,7 +108,7 @@ static bool is_defined(const struct shard_route *p, struct slice table)
 
 bool shard_route_matters(const struct sql_request *q)
 {
-	for (struct walk w = walk_of(q); next_text(&w);)
+	for (struct route_walk w = walk_of(q); next_text(&w);)
 		if (private_named(w.text, NULL, NULL) || own_names_stand_alone(w.text))
 			return true;
 	return false;
@@ -117,13 +117,13 @@ bool shard_route_matters(const struct sql_request *q)
 void shard_route_init(struct shard_route *p, const struct sql_request *q, const char *user,
 		      unsigned shards_n)
 {
-	struct statement s;
+	struct routed_statement s;
 
 	*p = (struct shard_route){.request = q,
 				  .user = user,
 				  .shards_n = shards_n,
 				  .own_shard = user_shard_of(slice_str(user), shards_n)};
-	for (struct walk w = walk_of(q); next_statement(&w, &s);) {
+	for (struct route_walk w = walk_of(q); next_statement(&w, &s);) {
 		p->names_objects |= own_names_stand_alone(s.sql);
 		p->changes_definition |= changes_definition(&s);
 		p->creates_definition |= is_definition(NULL, slice_str(s.name));
@@ -156,12 +156,12 @@ static bool add_table(void *ctx, struct slice table)
 
 void shard_route_add_tables(struct shard_route *p)
 {
-	for (struct walk w = walk_of(p->request); next_text(&w);)
+	for (struct route_walk w = walk_of(p->request); next_text(&w);)
 		private_named(w.text, add_table, p);
 }
 
 /* The index or trigger that the statement drops, rebuilds or describes. */
-static bool object_of(const struct statement *s, bool *ret_trigger,
+static bool object_of(const struct routed_statement *s, bool *ret_trigger,
 		      char ret_name[SQL_OBJECT_NAME_BYTES])
 {
 	struct sql_object o;
@@ -177,15 +177,15 @@ void shard_route_add_objects(struct shard_route *p, unsigned shard,
 {
 	char user[SHARD_ROUTE_NAME_BYTES], name[SQL_OBJECT_NAME_BYTES];
 	const struct own_names own = {.user = user, .admin = any, .stored = *objects};
-	struct statement s;
+	struct routed_statement s;
 	bool trigger;
 
 	snprintf(user, sizeof user, "%.*s", (int)strcspn(p->user, "@"), p->user);
-	for (struct walk w = walk_of(p->request); next_statement(&w, &s);)
+	for (struct route_walk w = walk_of(p->request); next_statement(&w, &s);)
 		if (object_of(&s, &trigger, name) && !parent_has(p, false, slice_str(name)) &&
 		    is_defined(p, own_names_table(&own, trigger, name)))
 			add(p, shard, slice_str(name));
-	for (struct walk w = walk_of(p->request); next_text(&w);)
+	for (struct route_walk w = walk_of(p->request); next_text(&w);)
 		for (struct sql_object o; own_names_next_described(w.text, &w.at, &o);)
 			if (token_name(o.name, true, name, sizeof name) &&
 			    !parent_has(p, false, slice_str(name)) &&
@@ -195,7 +195,7 @@ void shard_route_add_objects(struct shard_route *p, unsigned shard,
 
 /* --- checks --- */
 
-struct check {
+struct route_check {
 	const struct shard_route *p;
 	struct err *e;
 };
@@ -212,7 +212,7 @@ static int refuse_both(const struct shard_route *p, const char *what, struct sli
 
 static bool refuses_table(void *ctx, struct slice table)
 {
-	const struct check *c = ctx;
+	const struct route_check *c = ctx;
 	struct token word = {TOKEN_WORD, table};
 	bool schema = token_is_word(word, "sqlite_schema") ||
 		      token_is_word(word, "sqlite_master") || token_is_word(word, "dbstat") ||
@@ -223,7 +223,8 @@ static bool refuses_table(void *ctx, struct slice table)
 	return (schema || shared) && refuse_both(c->p, "the shared table or view", table, c->e);
 }
 
-static int check_in_shard(const struct shard_route *p, const struct statement *s, struct err *e)
+static int check_in_shard(const struct shard_route *p, const struct routed_statement *s,
+			  struct err *e)
 {
 	static const char *const of_file[] = {"pragma", "vacuum", NULL};
 	char name[SQL_OBJECT_NAME_BYTES];
@@ -254,7 +255,7 @@ static int check_in_shard(const struct shard_route *p, const struct statement *s
 
 int shard_route_check_shard(const struct shard_route *p, struct err *e)
 {
-	struct statement s;
+	struct routed_statement s;
 
 	if (p->other[0] && strcmp(p->other, p->cause) == 0)
 		return err_set(e, ERR_UNSUPPORTED,
@@ -263,10 +264,10 @@ int shard_route_check_shard(const struct shard_route *p, struct err *e)
 			       p->cause);
 	if (p->other[0])
 		return refuse_both(p, "another user's", slice_str(p->other), e);
-	for (struct walk w = walk_of(p->request); next_text(&w);)
-		if (private_tables(w.text, refuses_table, &(struct check){p, e}))
+	for (struct route_walk w = walk_of(p->request); next_text(&w);)
+		if (private_tables(w.text, refuses_table, &(struct route_check){p, e}))
 			return ERR_UNSUPPORTED;
-	for (struct walk w = walk_of(p->request); next_statement(&w, &s);)
+	for (struct route_walk w = walk_of(p->request); next_statement(&w, &s);)
 		if (check_in_shard(p, &s, e))
 			return e->code;
 	return 0;
@@ -274,9 +275,9 @@ int shard_route_check_shard(const struct shard_route *p, struct err *e)
 
 int shard_route_check_parent(const struct shard_route *p, struct err *e)
 {
-	struct statement s;
+	struct routed_statement s;
 
-	for (struct walk w = walk_of(p->request); next_statement(&w, &s);) {
+	for (struct route_walk w = walk_of(p->request); next_statement(&w, &s);) {
 		if (user_shard_owner(slice_str(s.name)).n)
 			return err_set(e, ERR_UNSUPPORTED,
 				       "with user shards, '%.128s' needs the definition of its "

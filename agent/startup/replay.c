@@ -19,7 +19,7 @@
 #define STATEMENTS_MAX 1024
 #define UNKNOWN_ZONE 1298 /* MySQL's error */
 
-struct session {
+struct replay_session {
 	FILE *in;
 	struct connection connection;
 	struct applier applier;
@@ -27,7 +27,7 @@ struct session {
 	struct slice label; /* of the APPLY in progress */
 };
 
-static int respond(struct session *s, enum replay_kind kind, struct err *e)
+static int respond(struct replay_session *s, enum replay_kind kind, struct err *e)
 {
 	struct buf b;
 	int rc = 0;
@@ -44,7 +44,7 @@ static int respond(struct session *s, enum replay_kind kind, struct err *e)
 }
 
 /* Returns 1 with the next message in s->request, 0 at the end of the input, or an error. */
-static int receive(struct session *s, struct err *e)
+static int receive(struct replay_session *s, struct err *e)
 {
 	uint8_t head[REPLAY_WIRE_HEAD_BYTES];
 
@@ -63,7 +63,7 @@ static int receive(struct session *s, struct err *e)
 	return 1;
 }
 
-static int open_file(struct session *s, struct rd *rd, struct err *e)
+static int open_file(struct replay_session *s, struct rd *rd, struct err *e)
 {
 	unsigned version = rd_u8(rd);
 	bool writable = rd_u8(rd);
@@ -97,7 +97,7 @@ static int open_file(struct session *s, struct rd *rd, struct err *e)
 	return rc ? rc : respond(s, REPLAY_ROW, e);
 }
 
-static int apply(struct session *s, struct rd *rd, struct err *e)
+static int apply(struct replay_session *s, struct rd *rd, struct err *e)
 {
 	struct applied applied;
 
@@ -113,7 +113,7 @@ static int apply(struct session *s, struct rd *rd, struct err *e)
 		       (int)s->label.n, (const char *)s->label.p, why.text);
 }
 
-static int query(struct session *s, const char *sql, struct err *e)
+static int query(struct replay_session *s, const char *sql, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
 	int rc = connection_prepare(&s->connection, sql, &stmt, e);
@@ -131,7 +131,7 @@ static int query(struct session *s, const char *sql, struct err *e)
 	return rc ? rc : respond(s, REPLAY_ROW, e);
 }
 
-static int use_repository(struct session *s, struct rd *rd, struct err *e)
+static int use_repository(struct replay_session *s, struct rd *rd, struct err *e)
 {
 	/* It may take hours, with every namespace of a group open. */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -140,7 +140,7 @@ static int use_repository(struct session *s, struct rd *rd, struct err *e)
 	return rc ? rc : respond(s, REPLAY_ROW, e);
 }
 
-static int serve_request(struct session *s, struct err *e)
+static int serve_request(struct replay_session *s, struct err *e)
 {
 	struct rd rd = rd_of(buf_slice(&s->request));
 	unsigned kind = rd_u8(&rd);
@@ -165,7 +165,7 @@ static int serve_request(struct session *s, struct err *e)
 
 int replay_serve(int take_fd)
 {
-	struct session *s = calloc(1, sizeof *s);
+	struct replay_session *s = calloc(1, sizeof *s);
 	struct err e = {0};
 	int rc;
 

@@ -16,7 +16,7 @@
 #define SYNC_BYTES (2u << 20) /* syncing more at once would delay the log's syncs */
 
 /* The state at the beginning of a round: all entries up to `safe` were committed in SQLite then. */
-struct round {
+struct checkpoint_round {
 	uint64_t safe;
 	struct namespace **changed;
 	struct commits {
@@ -25,9 +25,10 @@ struct round {
 	size_t n;
 };
 
-static int round_begin(struct store *s, bool truncates, struct round *ret_round, struct err *e)
+static int round_begin(struct store *s, bool truncates, struct checkpoint_round *ret_round,
+		       struct err *e)
 {
-	struct round r = {0};
+	struct checkpoint_round r = {0};
 
 	pthread_mutex_lock(&s->lock);
 	r.changed = calloc(s->namespaces_n + 1, sizeof *r.changed);
@@ -307,7 +308,7 @@ static bool dropped(struct store *s, struct namespace *ns)
 	return is;
 }
 
-static void note_durable(struct store *s, const struct round *r)
+static void note_durable(struct store *s, const struct checkpoint_round *r)
 {
 	pthread_mutex_lock(&s->lock);
 	for (size_t i = 0; i < r->n; i++) {
@@ -324,7 +325,7 @@ static void note_durable(struct store *s, const struct round *r)
 
 static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 {
-	struct round r = {0};
+	struct checkpoint_round r = {0};
 	bool advances = false;
 	int code = round_begin(s, restart_bytes == STORE_TRUNCATE_WALS, &r, e);
 

@@ -45,7 +45,7 @@ struct under_way {
 };
 
 /* The source's commit index at one time. */
-struct sample {
+struct commit_sample {
 	uint64_t seq, mono_us;
 };
 
@@ -63,7 +63,7 @@ struct follow {
 	uint32_t leader;
 	struct under_way *ring; /* ring_cap is a power of two, or 0 */
 	size_t ring_cap, ring_first, ring_n;
-	struct sample samples[SAMPLES_MAX]; /* sorted */
+	struct commit_sample samples[SAMPLES_MAX]; /* sorted */
 	size_t samples_n;
 	uint64_t applied_seen;
 	/* Snapshots. */

@@ -30,7 +30,7 @@ void replica_told(struct follow *f, uint64_t committed, uint64_t term, uint32_t 
 	/* Full: overwrite the newest sample, since the older ones determine the lag. */
 	if (f->samples_n == SAMPLES_MAX)
 		f->samples_n--;
-	f->samples[f->samples_n++] = (struct sample){committed, clock_mono_us()};
+	f->samples[f->samples_n++] = (struct commit_sample){committed, clock_mono_us()};
 }
 
 double replica_lag_ms(const struct follow *f, uint64_t applied)

@@ -34,7 +34,7 @@ static void post(struct stream_source *s, struct source_mail *m)
 	pthread_mutex_unlock(&s->lock);
 }
 
-static struct source_mail *mail_new(struct follower *from, int kind, uint8_t type,
+static struct source_mail *mail_new(struct stream_follower *from, int kind, uint8_t type,
 				    struct slice body)
 {
 	struct source_mail *m = malloc(sizeof *m + body.n);
@@ -53,7 +53,7 @@ static struct source_mail *mail_new(struct follower *from, int kind, uint8_t typ
 static void on_opened(void *ctx, struct link *l)
 {
 	struct stream_source *s = ctx;
-	struct follower *f = calloc(1, sizeof *f + s->o.groups_n * sizeof f->subs[0]);
+	struct stream_follower *f = calloc(1, sizeof *f + s->o.groups_n * sizeof f->subs[0]);
 	struct source_mail *m = f ? mail_new(f, SOURCE_OPENED, 0, (struct slice){0}) : NULL;
 
 	if (!m) {
@@ -76,7 +76,7 @@ static bool passes(struct stream_source *s, enum fault_way way, uint32_t id)
 static void on_frame(void *ctx, struct link *l, uint8_t type, struct slice body)
 {
 	struct stream_source *s = ctx;
-	struct follower *f = link_user(l);
+	struct stream_follower *f = link_user(l);
 
 	if (!f || !passes(s, FAULT_IN, f->id))
 		return;
@@ -93,7 +93,7 @@ static void on_frame(void *ctx, struct link *l, uint8_t type, struct slice body)
 static void on_closed(void *ctx, struct link *l, const struct err *why)
 {
 	struct stream_source *s = ctx;
-	struct follower *f = link_user(l);
+	struct stream_follower *f = link_user(l);
 
 	(void)why;
 	if (!f)
@@ -114,7 +114,7 @@ void stream_source_committed(struct stream_source *s, uint32_t group, uint64_t i
 {
 	if (atomic_load(&s->followers_n) == 0)
 		return;
-	struct source_group *g = &s->groups[group];
+	struct stream_group *g = &s->groups[group];
 	atomic_store(&g->committed, index);
 	pthread_mutex_lock(&s->lock);
 	g->times[g->times_n++ % TIMES_MAX] = (struct commit_time){index, clock_wall_us()};
@@ -127,7 +127,8 @@ void stream_source_committed(struct stream_source *s, uint32_t group, uint64_t i
 /* --- sending --- */
 
 /* false: the link accepts nothing now. */
-static bool send(struct stream_source *s, struct follower *f, uint8_t type, struct blob *body)
+static bool send(struct stream_source *s, struct stream_follower *f, uint8_t type,
+		 struct blob *body)
 {
 	if (!buf_ok(&s->head))
 		return false;
@@ -140,7 +141,7 @@ static bool send(struct stream_source *s, struct follower *f, uint8_t type, stru
 	return rc == 0;
 }
 
-static bool send_batch(struct stream_source *s, struct follower *f, uint32_t group,
+static bool send_batch(struct stream_source *s, struct stream_follower *f, uint32_t group,
 		       const struct encoded *en, const struct stream_view *v)
 {
 	struct subscription *sub = &f->subs[group];
@@ -170,7 +171,7 @@ static bool send_batch(struct stream_source *s, struct follower *f, uint32_t gro
 	return true;
 }
 
-static void send_gone(struct stream_source *s, struct follower *f, uint32_t group,
+static void send_gone(struct stream_source *s, struct stream_follower *f, uint32_t group,
 		      uint64_t first_index, uint64_t committed)
 {
 	struct subscription *sub = &f->subs[group];
@@ -187,8 +188,8 @@ static void send_gone(struct stream_source *s, struct follower *f, uint32_t grou
 	send(s, f, STREAM_GONE, NULL);
 }
 
-static void refuse(struct stream_source *s, struct follower *f, uint32_t group, uint64_t epoch,
-		   const struct err *e)
+static void refuse(struct stream_source *s, struct stream_follower *f, uint32_t group,
+		   uint64_t epoch, const struct err *e)
 {
 	struct stream_refused r = {.group = group, .epoch = epoch, .code = e->code};
 
@@ -201,7 +202,7 @@ static void refuse(struct stream_source *s, struct follower *f, uint32_t group, 
 		f->subs[group].active = false;
 }
 
-static bool may_send(const struct follower *f)
+static bool may_send(const struct stream_follower *f)
 {
 	struct link_stats ls;
 
@@ -210,7 +211,8 @@ static bool may_send(const struct follower *f)
 }
 
 /* Sends one subscription's entries, up to its credit and BATCHES_A_TURN. true: there are more. */
-static bool pump(struct stream_source *s, struct follower *f, uint32_t group, uint64_t *wake_ms)
+static bool pump(struct stream_source *s, struct stream_follower *f, uint32_t group,
+		 uint64_t *wake_ms)
 {
 	struct subscription *sub = &f->subs[group];
 	struct stream_view v;
@@ -265,7 +267,7 @@ beat:
 
 /* --- requests of replicas --- */
 
-static void subscribe(struct stream_source *s, struct follower *f, struct slice body)
+static void subscribe(struct stream_source *s, struct stream_follower *f, struct slice body)
 {
 	struct stream_subscribe *want = calloc(1, sizeof *want);
 	struct err e;
@@ -300,7 +302,7 @@ static void subscribe(struct stream_source *s, struct follower *f, struct slice 
 	free(want);
 }
 
-static void grant(struct stream_source *s, struct follower *f, struct slice body)
+static void grant(struct stream_source *s, struct stream_follower *f, struct slice body)
 {
 	struct stream_grant g;
 
@@ -321,7 +323,7 @@ static void grant(struct stream_source *s, struct follower *f, struct slice body
 }
 
 /* A request for a snapshot that waits for its answer. */
-struct asked {
+struct source_call {
 	struct stream_source *s;
 	struct link *link;
 	uint32_t id;
@@ -329,7 +331,7 @@ struct asked {
 
 static void answer_snapshot(void *ctx, struct slice body)
 {
-	struct asked *a = ctx;
+	struct source_call *a = ctx;
 
 	if (body.n > 0 && passes(a->s, FAULT_OUT, a->id))
 		link_send(a->link, STREAM_SNAPSHOT_TELL, &body, 1);
@@ -337,21 +339,21 @@ static void answer_snapshot(void *ctx, struct slice body)
 	free(a);
 }
 
-static void ask_snapshot(struct stream_source *s, struct follower *f, struct slice body)
+static void ask_snapshot(struct stream_source *s, struct stream_follower *f, struct slice body)
 {
-	struct asked *a = malloc(sizeof *a);
+	struct source_call *a = malloc(sizeof *a);
 
 	/* Without memory there is no answer, and the replica asks again. */
 	if (!a)
 		return;
-	*a = (struct asked){s, link_ref(f->link), f->id};
+	*a = (struct source_call){s, link_ref(f->link), f->id};
 	s->o.snapshot(s->o.ctx, body, answer_snapshot, a);
 }
 
-static void forget(struct stream_source *s, struct follower *gone)
+static void forget(struct stream_source *s, struct stream_follower *gone)
 {
 	pthread_mutex_lock(&s->lock);
-	for (struct follower **at = &s->followers; *at; at = &(*at)->next) {
+	for (struct stream_follower **at = &s->followers; *at; at = &(*at)->next) {
 		if (*at == gone) {
 			*at = gone->next;
 			atomic_fetch_sub(&s->followers_n, 1);
@@ -366,7 +368,7 @@ static void forget(struct stream_source *s, struct follower *gone)
 
 static void frame(struct stream_source *s, struct source_mail *m)
 {
-	struct follower *f = m->from;
+	struct stream_follower *f = m->from;
 	struct slice body = slice_of(m->body, m->n);
 
 	atomic_fetch_sub(&f->waiting, 1);
@@ -414,7 +416,7 @@ static uint64_t serve(struct stream_source *s)
 	bool more = false;
 
 	link_hold();
-	for (struct follower *f = s->followers; f; f = f->next) {
+	for (struct stream_follower *f = s->followers; f; f = f->next) {
 		for (uint32_t g = 0; g < s->o.groups_n && source_may_stay(s, f, now_ms); g++) {
 			if (f->subs[g].active)
 				more |= pump(s, f, g, &wake_ms);
@@ -572,7 +574,7 @@ void stream_source_free(struct stream_source *s)
 		}
 		free(m);
 	}
-	for (struct follower *f = s->followers, *next; f; f = next) {
+	for (struct stream_follower *f = s->followers, *next; f; f = next) {
 		next = f->next;
 		link_unref(f->link);
 		free(f);

@@ -32,7 +32,7 @@ static uint64_t term_of(struct stream_source *s, uint32_t group, uint64_t index)
 /* Copies the times at which the entries from `from` on were committed, oldest first. */
 static size_t copy_times(struct stream_source *s, uint32_t group, uint64_t from)
 {
-	const struct source_group *g = &s->groups[group];
+	const struct stream_group *g = &s->groups[group];
 	size_t n = 0;
 
 	pthread_mutex_lock(&s->lock);
@@ -50,7 +50,7 @@ static size_t copy_times(struct stream_source *s, uint32_t group, uint64_t from)
 static struct encoded *find_shared(struct stream_source *s, uint32_t group, uint64_t first,
 				   bool compressed_wanted)
 {
-	struct source_group *g = &s->groups[group];
+	struct stream_group *g = &s->groups[group];
 
 	for (unsigned i = 0; i < SHARED_MAX; i++) {
 		struct encoded *en = &g->shared[i];
@@ -60,7 +60,7 @@ static struct encoded *find_shared(struct stream_source *s, uint32_t group, uint
 	return NULL;
 }
 
-static void drop_shared(struct source_group *g, struct encoded *en)
+static void drop_shared(struct stream_group *g, struct encoded *en)
 {
 	if (en->count > 0) {
 		g->shared_bytes -= en->body->size_bytes;
@@ -71,7 +71,7 @@ static void drop_shared(struct source_group *g, struct encoded *en)
 
 static void share(struct stream_source *s, uint32_t group, const struct encoded *en)
 {
-	struct source_group *g = &s->groups[group];
+	struct stream_group *g = &s->groups[group];
 
 	drop_shared(g, &g->shared[g->shared_next % SHARED_MAX]);
 	for (unsigned i = 1;
@@ -119,28 +119,28 @@ static int filter_entry(struct stream_source *s, uint32_t group, const struct st
 			   : 0;
 }
 
-struct making {
+struct batch_builder {
 	uint32_t group;
 	uint64_t skipped, skipped_term; /* a run of skipped entries that is not written yet */
 	size_t times_n, time_at;
 	struct encoded en;
 };
 
-static void end_skip(struct stream_source *s, struct making *m)
+static void end_skip(struct stream_source *s, struct batch_builder *m)
 {
 	if (m->skipped > 0)
 		stream_put_skip(&s->items, m->skipped_term, m->skipped);
 	m->skipped = 0;
 }
 
-static uint64_t time_of(struct stream_source *s, struct making *m, uint64_t index)
+static uint64_t time_of(struct stream_source *s, struct batch_builder *m, uint64_t index)
 {
 	while (m->time_at < m->times_n && s->times[m->time_at].index < index)
 		m->time_at++;
 	return m->time_at < m->times_n ? s->times[m->time_at].wall_us : 0;
 }
 
-static void put(struct stream_source *s, struct making *m, const struct wal_entry *entry,
+static void put(struct stream_source *s, struct batch_builder *m, const struct wal_entry *entry,
 		enum filter_outcome outcome)
 {
 	if (outcome == FILTER_NOTHING) {
@@ -159,7 +159,7 @@ static void put(struct stream_source *s, struct making *m, const struct wal_entr
 }
 
 /* Encodes entries as items; stops before one that must wait or that entries cannot express. */
-static enum batch_result fill(struct stream_source *s, struct making *m,
+static enum batch_result fill(struct stream_source *s, struct batch_builder *m,
 			      const struct stream_filter *f, const struct wal_entry *entries,
 			      size_t n, struct err *e)
 {
@@ -204,8 +204,8 @@ static int pack(struct stream_source *s, struct encoded *en, bool compress, stru
 }
 
 static enum batch_result make(struct stream_source *s, uint32_t group,
-			      const struct subscription *sub, uint64_t committed, struct making *m,
-			      uint64_t *ret_first, struct err *e)
+			      const struct subscription *sub, uint64_t committed,
+			      struct batch_builder *m, uint64_t *ret_first, struct err *e)
 {
 	uint64_t left = committed - sub->next + 1;
 	size_t n = 0;
@@ -245,7 +245,7 @@ enum batch_result source_batch(struct stream_source *s, uint32_t group,
 {
 	bool whole = group == 0 || (sub->filter.namespaces.n == 0 && sub->filter.tables.n == 0);
 	struct encoded *shared = whole ? find_shared(s, group, sub->next, sub->compress) : NULL;
-	struct making m = {0};
+	struct batch_builder m = {0};
 
 	if (shared) {
 		*ret = *shared;

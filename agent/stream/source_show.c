@@ -8,7 +8,7 @@
 void source_show(struct stream_source *s)
 {
 	pthread_mutex_lock(&s->lock);
-	for (struct follower *f = s->followers; f; f = f->next) {
+	for (struct stream_follower *f = s->followers; f; f = f->next) {
 		struct stream_replica *r = &f->shown;
 		r->id = f->id;
 		memcpy(r->name, f->name, sizeof r->name);
@@ -35,7 +35,7 @@ uint64_t stream_source_needs(struct stream_source *s, uint32_t group)
 	uint64_t least = UINT64_MAX;
 
 	pthread_mutex_lock(&s->lock);
-	for (struct follower *f = s->followers; f; f = f->next) {
+	for (struct stream_follower *f = s->followers; f; f = f->next) {
 		const struct stream_replica_group *g = &f->shown.groups[group];
 		if (g->subscribed && g->acked + 1 < least)
 			least = g->acked + 1;
@@ -49,7 +49,7 @@ bool stream_source_serves(struct stream_source *s, uint32_t replica)
 	bool found = false;
 
 	pthread_mutex_lock(&s->lock);
-	for (struct follower *f = s->followers; f; f = f->next)
+	for (struct stream_follower *f = s->followers; f; f = f->next)
 		found |= f->shown.id == replica;
 	pthread_mutex_unlock(&s->lock);
 	return found;
@@ -60,7 +60,7 @@ size_t stream_source_list(struct stream_source *s, struct stream_replica *ret_li
 	size_t n = 0;
 
 	pthread_mutex_lock(&s->lock);
-	for (struct follower *f = s->followers; f && n < max; f = f->next)
+	for (struct stream_follower *f = s->followers; f && n < max; f = f->next)
 		ret_list[n++] = f->shown;
 	pthread_mutex_unlock(&s->lock);
 	for (size_t i = 0; i < n; i++) {
@@ -87,7 +87,7 @@ int source_check_incarnation(struct stream_source *s, const struct incarnation *
 		       (unsigned long long)its->id, (unsigned long long)own.id);
 }
 
-bool source_may_stay(struct stream_source *s, struct follower *f, uint64_t now_ms)
+bool source_may_stay(struct stream_source *s, struct stream_follower *f, uint64_t now_ms)
 {
 	struct err e;
 

@@ -27,7 +27,7 @@ struct encoded {
 	struct blob *body;
 };
 
-struct source_group {
+struct stream_group {
 	atomic_uint_fast64_t committed;	     /* from the hook; the view may follow a little later */
 	struct commit_time times[TIMES_MAX]; /* a ring; guarded by source.lock */
 	uint64_t times_n;
@@ -50,8 +50,8 @@ struct subscription {
 	uint64_t beat_ms; /* when something was last sent */
 };
 
-struct follower {
-	struct follower *next;
+struct stream_follower {
+	struct stream_follower *next;
 	struct link *link;
 	uint32_t id;
 	char name[LINK_NAME_MAX];
@@ -67,7 +67,7 @@ struct follower {
 struct source_mail {
 	struct source_mail *next;
 	enum { SOURCE_OPENED, SOURCE_FRAME, SOURCE_CLOSED } kind;
-	struct follower *from;
+	struct stream_follower *from;
 	uint8_t type;
 	size_t n;
 	uint8_t body[];
@@ -83,7 +83,7 @@ struct stream_source {
 	bool kicked; /* something was committed */
 	bool sleeping;
 	struct source_mail *first, **last;
-	struct follower *followers;
+	struct stream_follower *followers;
 	atomic_uint followers_n;
 	/* Only for the thread. */
 	uint64_t served_us; /* when the replicas were last served */
@@ -91,7 +91,7 @@ struct stream_source {
 	ZSTD_CCtx *zstd;
 	struct wal_entry entries[STREAM_ENTRIES_MAX];
 	struct commit_time times[TIMES_MAX];
-	struct source_group groups[];
+	struct stream_group groups[];
 };
 
 enum batch_result {
@@ -110,7 +110,7 @@ void source_batches_drop(struct stream_source *s);
 /* Publishes the state of every replica for stream_source_list and stream_source_needs. */
 void source_show(struct stream_source *s);
 /* false: the node was removed since it connected, and is no longer served. */
-bool source_may_stay(struct stream_source *s, struct follower *f, uint64_t now_ms);
+bool source_may_stay(struct stream_source *s, struct stream_follower *f, uint64_t now_ms);
 /* ERR_REFUSED: a replica of this incarnation belongs to another cluster. */
 int source_check_incarnation(struct stream_source *s, const struct incarnation *its, struct err *e);
 

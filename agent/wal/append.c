@@ -8,29 +8,29 @@
 /* After a large append: the next may be the rest of its batch, and changing over costs a read. */
 #define CACHED_AFTER_LARGE 4
 
-bool append_init(struct append *a, const struct disk *disk)
+bool append_init(struct wal_appender *a, const struct disk *disk)
 {
-	*a = (struct append){.disk = disk};
+	*a = (struct wal_appender){.disk = disk};
 	/* A page before, one behind, and one to align them. */
 	if (disk->past_cache)
 		a->memory = malloc(APPEND_SMALL_BYTES + 3 * PAGE);
 	return a->memory || !disk->past_cache;
 }
 
-void append_done(struct append *a)
+void append_done(struct wal_appender *a)
 {
 	free(a->memory);
 	a->memory = NULL;
 }
 
-void append_to(struct append *a, struct disk_file *file)
+void append_to(struct wal_appender *a, struct disk_file *file)
 {
 	a->file = file;
 	a->known_end = 0;
 	a->past = false;
 }
 
-static void through_cache(struct append *a)
+static void through_cache(struct wal_appender *a)
 {
 	if (a->past)
 		a->disk->past_cache(a->file, false);
@@ -38,7 +38,7 @@ static void through_cache(struct append *a)
 	a->known_end = 0;
 }
 
-static int write_pages(struct append *a, const struct iovec *iov, int iov_n, uint64_t offset,
+static int write_pages(struct wal_appender *a, const struct iovec *iov, int iov_n, uint64_t offset,
 		       struct err *e)
 {
 	uint8_t *pages = a->memory + -(uintptr_t)a->memory % PAGE;
@@ -63,7 +63,7 @@ static int write_pages(struct append *a, const struct iovec *iov, int iov_n, uin
 	return rc;
 }
 
-int append_write(struct append *a, const struct iovec *iov, int iov_n, uint64_t offset,
+int append_write(struct wal_appender *a, const struct iovec *iov, int iov_n, uint64_t offset,
 		 struct err *e)
 {
 	struct err why = {0};

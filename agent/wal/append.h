@@ -17,7 +17,7 @@
 
 #define APPEND_SMALL_BYTES (60u << 10)
 
-struct append {
+struct wal_appender {
 	const struct disk *disk;
 	struct disk_file *file;
 	uint8_t *memory;    /* NULL: all goes through the cache */
@@ -27,14 +27,14 @@ struct append {
 };
 
 /* false: no memory. */
-bool append_init(struct append *a, const struct disk *disk);
-void append_done(struct append *a);
+bool append_init(struct wal_appender *a, const struct disk *disk);
+void append_done(struct wal_appender *a);
 
 /* From now on to this file, newly opened, which nobody else writes to. Its size is a multiple of
  * DISK_PAST_CACHE_BYTES, and it has only zeros behind what will be appended. */
-void append_to(struct append *a, struct disk_file *file);
+void append_to(struct wal_appender *a, struct disk_file *file);
 /* Errors: those of the disk's pwritev and pread. */
-int append_write(struct append *a, const struct iovec *iov, int iov_n, uint64_t offset,
+int append_write(struct wal_appender *a, const struct iovec *iov, int iov_n, uint64_t offset,
 		 struct err *e);
 
 #endif

@@ -108,7 +108,7 @@ static struct segment *pin_next(struct wal *w, struct wal_scrub *at, uint32_t *r
 	return s;
 }
 
-static int verify_header(struct wal *w, struct segment *s, struct scan *scan, struct err *e)
+static int verify_header(struct wal *w, struct segment *s, struct segment_scan *scan, struct err *e)
 {
 	struct segment_header h;
 	struct err why;
@@ -127,14 +127,14 @@ static int verify_header(struct wal *w, struct segment *s, struct scan *scan, st
 	return 0;
 }
 
-static int verify(struct wal *w, struct segment *s, struct scan *scan, uint32_t end,
+static int verify(struct wal *w, struct segment *s, struct segment_scan *scan, uint32_t end,
 		  uint64_t budget_bytes, struct err *e)
 {
 	int rc = scan->offset == 0 ? verify_header(w, s, scan, e) : 0;
 
 	while (rc == 0 && scan->offset < end) {
 		enum scan_result result;
-		struct frame f;
+		struct wal_frame f;
 		struct slice payload;
 		rc = scan_next(scan, &f, &payload, &result, e);
 		if (rc == 0 && result != SCAN_FRAME)
@@ -161,14 +161,14 @@ int wal_scrub(struct wal *w, struct wal_scrub *at, uint64_t budget_bytes, uint64
 		return rc;
 	}
 	uint8_t *memory = malloc(2 * SCAN_BUFFER_BYTES_MIN + 3 * DISK_PAST_CACHE_BYTES);
-	struct scan scan = {.disk = w->disk,
-			    .bytes = s->bytes,
-			    .seed = segment_seed(s->id),
-			    .offset = at->offset,
-			    .chain = at->chain,
-			    .synced = at->synced,
-			    .buf = memory,
-			    .buf_cap = SCAN_BUFFER_BYTES_MIN};
+	struct segment_scan scan = {.disk = w->disk,
+				    .bytes = s->bytes,
+				    .seed = segment_seed(s->id),
+				    .offset = at->offset,
+				    .chain = at->chain,
+				    .synced = at->synced,
+				    .buf = memory,
+				    .buf_cap = SCAN_BUFFER_BYTES_MIN};
 	wal_segment_path(w, s->sequence, path);
 	rc = memory ? w->disk->open(w->disk->ctx, path, DISK_READ, &scan.file, e)
 		    : err_set(e, ERR_NOMEM, "no memory to verify the log");

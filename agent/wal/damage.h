@@ -33,8 +33,9 @@ bool wal_take_damaged(struct wal *w, struct err *ret_why);
 /* The position of a pass over the log; all zero at its start. */
 struct wal_scrub {
 	uint64_t sequence;
-	uint32_t offset, chain, synced; /* as in struct scan; offset 0: at the header page */
-	bool done;			/* the pass has reached the end of what is synced */
+	uint32_t offset, chain,
+		synced; /* as in struct segment_scan; offset 0: at the header page */
+	bool done;	/* the pass has reached the end of what is synced */
 };
 
 /* Verifies the next frames, reading past the system's cache where the disk can. It stops after the

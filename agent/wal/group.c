@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct group *group_new(uint32_t id, unsigned slot)
+struct wal_group *group_new(uint32_t id, unsigned slot)
 {
-	struct group *g = calloc(1, sizeof *g);
+	struct wal_group *g = calloc(1, sizeof *g);
 
 	if (!g)
 		return NULL;
@@ -18,7 +18,7 @@ struct group *group_new(uint32_t id, unsigned slot)
 	return g;
 }
 
-void group_free(struct group *g)
+void group_free(struct wal_group *g)
 {
 	if (!g)
 		return;
@@ -33,7 +33,7 @@ void group_free(struct group *g)
 	free(g);
 }
 
-uint64_t group_durable(const struct group *g)
+uint64_t group_durable(const struct wal_group *g)
 {
 	uint64_t last = g->disk_last < g->last_index ? g->disk_last : g->last_index;
 
@@ -56,7 +56,7 @@ static bool grow(void **array, size_t *cap, size_t n, size_t size)
 	return true;
 }
 
-bool group_runs_reserve(struct group *g, size_t more)
+bool group_runs_reserve(struct wal_group *g, size_t more)
 {
 	void *array = g->runs;
 	bool ok = grow(&array, &g->runs_cap, g->runs_n + more, sizeof *g->runs);
@@ -65,7 +65,7 @@ bool group_runs_reserve(struct group *g, size_t more)
 	return ok;
 }
 
-void group_runs_add(struct group *g, uint64_t index, uint64_t term)
+void group_runs_add(struct wal_group *g, uint64_t index, uint64_t term)
 {
 	if (g->runs_n > 0 && g->runs[g->runs_n - 1].term == term)
 		return;
@@ -73,14 +73,14 @@ void group_runs_add(struct group *g, uint64_t index, uint64_t term)
 	g->runs[g->runs_n++] = (struct wal_run){index, term};
 }
 
-void group_runs_cut(struct group *g, uint64_t from)
+void group_runs_cut(struct wal_group *g, uint64_t from)
 {
 	while (g->runs_n > 0 && g->runs[g->runs_n - 1].first >= from)
 		g->runs_n--;
 }
 
 /* The run that contains index: the last that begins at or before it; runs_n if there is none. */
-static size_t run_of(const struct group *g, uint64_t index)
+static size_t run_of(const struct wal_group *g, uint64_t index)
 {
 	size_t low = 0, high = g->runs_n;
 
@@ -94,7 +94,7 @@ static size_t run_of(const struct group *g, uint64_t index)
 	return low == 0 ? g->runs_n : low - 1;
 }
 
-void group_runs_drop(struct group *g, uint64_t first)
+void group_runs_drop(struct wal_group *g, uint64_t first)
 {
 	if (first > g->last_index) {
 		g->runs_n = 0;
@@ -108,7 +108,7 @@ void group_runs_drop(struct group *g, uint64_t first)
 	g->runs[0].first = first;
 }
 
-uint64_t group_term_at(const struct group *g, uint64_t index)
+uint64_t group_term_at(const struct wal_group *g, uint64_t index)
 {
 	size_t at = run_of(g, index);
 
@@ -117,7 +117,7 @@ uint64_t group_term_at(const struct group *g, uint64_t index)
 	return g->runs[at].term;
 }
 
-bool group_tail_reserve(struct group *g, uint64_t more)
+bool group_tail_reserve(struct wal_group *g, uint64_t more)
 {
 	uint64_t held = g->last_index + 1 - g->tail_first;
 	size_t cap = g->tail_cap ? g->tail_cap : 64;
@@ -137,19 +137,19 @@ bool group_tail_reserve(struct group *g, uint64_t more)
 	return true;
 }
 
-struct blob *group_tail_pop_last(struct group *g)
+struct blob *group_tail_pop_last(struct wal_group *g)
 {
 	assert(g->tail_first <= g->last_index);
 	return group_tail_at(g, g->last_index--)->data;
 }
 
-struct blob *group_tail_pop_first(struct group *g)
+struct blob *group_tail_pop_first(struct wal_group *g)
 {
 	assert(g->tail_first <= g->last_index);
 	return group_tail_at(g, g->tail_first++)->data;
 }
 
-bool group_points_reserve(struct group *g, size_t more)
+bool group_points_reserve(struct wal_group *g, size_t more)
 {
 	void *array = g->points;
 	bool ok = grow(&array, &g->points_cap, g->points_n + more, sizeof *g->points);
@@ -158,7 +158,7 @@ bool group_points_reserve(struct group *g, size_t more)
 	return ok;
 }
 
-void group_points_note(struct group *g, uint64_t index, struct segment *s, uint32_t offset)
+void group_points_note(struct wal_group *g, uint64_t index, struct segment *s, uint32_t offset)
 {
 	const struct wal_point *last = g->points_n ? &g->points[g->points_n - 1] : NULL;
 
@@ -170,14 +170,14 @@ void group_points_note(struct group *g, uint64_t index, struct segment *s, uint3
 	g->point_due = false;
 }
 
-void group_points_cut(struct group *g, uint64_t from)
+void group_points_cut(struct wal_group *g, uint64_t from)
 {
 	while (g->points_n > 0 && g->points[g->points_n - 1].index >= from)
 		g->points_n--;
 	g->point_due = true;
 }
 
-void group_points_drop(struct group *g, const struct segment *s)
+void group_points_drop(struct wal_group *g, const struct segment *s)
 {
 	size_t n = 0;
 
@@ -189,7 +189,7 @@ void group_points_drop(struct group *g, const struct segment *s)
 	g->points_n -= n;
 }
 
-size_t group_points_find(const struct group *g, uint64_t index)
+size_t group_points_find(const struct wal_group *g, uint64_t index)
 {
 	size_t low = 0, high = g->points_n;
 

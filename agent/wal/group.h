@@ -37,7 +37,7 @@ struct wal_point {
 	uint32_t offset;
 };
 
-struct group {
+struct wal_group {
 	uint32_t id;
 	unsigned slot; /* index in the log's array of groups */
 
@@ -75,36 +75,36 @@ struct group {
 	struct blob *enc_meta;
 };
 
-struct group *group_new(uint32_t id, unsigned slot);
-void group_free(struct group *g);
+struct wal_group *group_new(uint32_t id, unsigned slot);
+void group_free(struct wal_group *g);
 
 /* The last durable index, after staged truncations. */
-uint64_t group_durable(const struct group *g);
+uint64_t group_durable(const struct wal_group *g);
 
 /* Term runs. Call group_runs_reserve first, so that adding cannot fail. */
-bool group_runs_reserve(struct group *g, size_t more);
-void group_runs_add(struct group *g, uint64_t index, uint64_t term);
-void group_runs_cut(struct group *g, uint64_t from);	       /* forgets entries >= from */
-void group_runs_drop(struct group *g, uint64_t first);	       /* forgets entries < first */
-uint64_t group_term_at(const struct group *g, uint64_t index); /* 0: not known */
+bool group_runs_reserve(struct wal_group *g, size_t more);
+void group_runs_add(struct wal_group *g, uint64_t index, uint64_t term);
+void group_runs_cut(struct wal_group *g, uint64_t from);	   /* forgets entries >= from */
+void group_runs_drop(struct wal_group *g, uint64_t first);	   /* forgets entries < first */
+uint64_t group_term_at(const struct wal_group *g, uint64_t index); /* 0: not known */
 
 /* The tail. Its size is the payload plus WAL_TAIL_COST for each entry. */
-static inline struct tail_slot *group_tail_at(const struct group *g, uint64_t index)
+static inline struct tail_slot *group_tail_at(const struct wal_group *g, uint64_t index)
 {
 	return &g->tail[index & (g->tail_cap - 1)];
 }
-bool group_tail_reserve(struct group *g, uint64_t more);
+bool group_tail_reserve(struct wal_group *g, uint64_t more);
 /* Remove entries from..last_index (at the end) or tail_first..until (at the front), returning their
  * blobs one by one. */
-struct blob *group_tail_pop_last(struct group *g);
-struct blob *group_tail_pop_first(struct group *g);
+struct blob *group_tail_pop_last(struct wal_group *g);
+struct blob *group_tail_pop_first(struct wal_group *g);
 
 /* Points, in log order. */
-bool group_points_reserve(struct group *g, size_t more);
-void group_points_note(struct group *g, uint64_t index, struct segment *s, uint32_t offset);
-void group_points_cut(struct group *g, uint64_t from);
-void group_points_drop(struct group *g, const struct segment *s); /* s is being deleted */
+bool group_points_reserve(struct wal_group *g, size_t more);
+void group_points_note(struct wal_group *g, uint64_t index, struct segment *s, uint32_t offset);
+void group_points_cut(struct wal_group *g, uint64_t from);
+void group_points_drop(struct wal_group *g, const struct segment *s); /* s is being deleted */
 /* The last point at or below index, as an index into g->points. */
-size_t group_points_find(const struct group *g, uint64_t index);
+size_t group_points_find(const struct wal_group *g, uint64_t index);
 
 #endif

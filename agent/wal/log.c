@@ -69,7 +69,7 @@ uint32_t wal_state_frame_bytes(const struct blob *meta)
 	return frame_bytes(FRAME_STATE_BYTES + (meta ? 1 + meta->size_bytes : 0));
 }
 
-struct group *wal_group_find(struct wal *w, uint32_t id)
+struct wal_group *wal_group_find(struct wal *w, uint32_t id)
 {
 	for (unsigned i = 0; i < w->groups_n; i++)
 		if (w->groups[i]->id == id)
@@ -77,9 +77,9 @@ struct group *wal_group_find(struct wal *w, uint32_t id)
 	return NULL;
 }
 
-int wal_group_get(struct wal *w, uint32_t id, struct group **ret_group, struct err *e)
+int wal_group_get(struct wal *w, uint32_t id, struct wal_group **ret_group, struct err *e)
 {
-	struct group *g = wal_group_find(w, id);
+	struct wal_group *g = wal_group_find(w, id);
 
 	if (!g) {
 		if (w->groups_n == WAL_GROUPS_MAX)
@@ -94,7 +94,7 @@ int wal_group_get(struct wal *w, uint32_t id, struct group **ret_group, struct e
 	return 0;
 }
 
-static void items_free(struct items *list, size_t from)
+static void items_free(struct wal_items *list, size_t from)
 {
 	for (size_t i = from; i < list->n; i++)
 		blob_unref(list->row[i].data);
@@ -170,7 +170,7 @@ void wal_group(struct wal *w, uint32_t group, struct wal_group_state *ret_state)
 {
 	*ret_state = (struct wal_group_state){0};
 	wal_lock(w);
-	struct group *g = wal_group_find(w, group);
+	struct wal_group *g = wal_group_find(w, group);
 	if (g) {
 		*ret_state = (struct wal_group_state){
 			.term = g->term,
@@ -189,14 +189,14 @@ void wal_group(struct wal *w, uint32_t group, struct wal_group_state *ret_state)
 }
 
 /* Makes room for `more` items. */
-static bool items_reserve(struct items *list, size_t more)
+static bool items_reserve(struct wal_items *list, size_t more)
 {
 	if (list->n + more <= list->cap)
 		return true;
 	size_t cap = list->cap < 64 ? 64 : list->cap * 2;
 	if (cap < list->n + more)
 		cap = list->n + more;
-	struct item *row = realloc(list->row, cap * sizeof *row);
+	struct wal_item *row = realloc(list->row, cap * sizeof *row);
 	if (!row)
 		return false;
 	list->row = row;
@@ -204,16 +204,16 @@ static bool items_reserve(struct items *list, size_t more)
 	return true;
 }
 
-static struct item *items_add(struct wal *w, const struct group *g, enum frame_kind kind)
+static struct wal_item *items_add(struct wal *w, const struct wal_group *g, enum frame_kind kind)
 {
-	struct item *it = &w->staged.row[w->staged.n++];
+	struct wal_item *it = &w->staged.row[w->staged.n++];
 
-	*it = (struct item){.kind = (uint8_t)kind, .slot = (uint8_t)g->slot};
+	*it = (struct wal_item){.kind = (uint8_t)kind, .slot = (uint8_t)g->slot};
 	return it;
 }
 
 /* Does all checks that may fail before anything is changed. */
-static int stage_check(struct wal *w, const struct wal_job *job, struct group *g, struct err *e)
+static int stage_check(struct wal *w, const struct wal_job *job, struct wal_group *g, struct err *e)
 {
 	uint64_t bytes = 5 * frame_bytes(0);
 	uint64_t term = job->entries_n ? job->entries[0].term : 0;
@@ -248,7 +248,7 @@ static int stage_check(struct wal *w, const struct wal_job *job, struct group *g
 	return 0;
 }
 
-static void stage_truncate(struct wal *w, struct group *g, uint64_t from)
+static void stage_truncate(struct wal *w, struct wal_group *g, uint64_t from)
 {
 	assert(from >= g->first_index && from <= g->last_index + 1);
 	if (from > g->last_index)
@@ -270,7 +270,7 @@ static void stage_truncate(struct wal *w, struct group *g, uint64_t from)
 	items_add(w, g, FRAME_TRUNCATE)->index = from;
 }
 
-static void stage_compact(struct wal *w, struct group *g, uint64_t index, uint64_t term)
+static void stage_compact(struct wal *w, struct wal_group *g, uint64_t index, uint64_t term)
 {
 	while (g->tail_first <= index && g->tail_first <= g->last_index) {
 		struct blob *b = group_tail_pop_first(g);
@@ -285,13 +285,13 @@ static void stage_compact(struct wal *w, struct group *g, uint64_t index, uint64
 	g->first_index = index + 1;
 	g->base_term = term;
 	group_runs_drop(g, g->first_index);
-	struct item *it = items_add(w, g, FRAME_COMPACT);
+	struct wal_item *it = items_add(w, g, FRAME_COMPACT);
 	it->index = index;
 	it->term = term;
 }
 
 /* The log has another entry at the snapshot's index: remove it and everything after it first. */
-static void stage_reset(struct wal *w, struct group *g, uint64_t index, uint64_t term)
+static void stage_reset(struct wal *w, struct wal_group *g, uint64_t index, uint64_t term)
 {
 	assert(index >= g->first_index);
 	if (index <= g->last_index)
@@ -299,7 +299,7 @@ static void stage_reset(struct wal *w, struct group *g, uint64_t index, uint64_t
 	stage_compact(w, g, index, term);
 }
 
-static void stage_entry(struct wal *w, struct group *g, const struct wal_entry *entry)
+static void stage_entry(struct wal *w, struct wal_group *g, const struct wal_entry *entry)
 {
 	assert(entry->index == g->last_index + 1);
 	assert(g->runs_n == 0 ? entry->term >= g->base_term
@@ -313,14 +313,14 @@ static void stage_entry(struct wal *w, struct group *g, const struct wal_entry *
 		.kind = entry->kind,
 	};
 	w->tail_bytes += entry->data->size_bytes + WAL_TAIL_COST;
-	struct item *it = items_add(w, g, FRAME_ENTRY);
+	struct wal_item *it = items_add(w, g, FRAME_ENTRY);
 	it->entry_kind = entry->kind;
 	it->index = entry->index;
 	it->term = entry->term;
 	it->data = blob_ref(entry->data);
 }
 
-static void stage_meta(struct wal *w, struct group *g, struct blob *take_meta)
+static void stage_meta(struct wal *w, struct wal_group *g, struct blob *take_meta)
 {
 	w->state_bytes -= wal_state_frame_bytes(g->meta);
 	blob_unref(g->meta);
@@ -332,7 +332,7 @@ static void stage_meta(struct wal *w, struct group *g, struct blob *take_meta)
 int wal_stage(struct wal *w, const struct wal_job *job, struct err *e)
 {
 	struct blob *meta = NULL;
-	struct group *g;
+	struct wal_group *g;
 	int rc = wal_alive(w, e);
 
 	if (rc)
@@ -355,7 +355,7 @@ int wal_stage(struct wal *w, const struct wal_job *job, struct err *e)
 	if (job->hard_changed) {
 		g->term = job->term;
 		g->vote = job->vote;
-		struct item *it = items_add(w, g, FRAME_HARD);
+		struct wal_item *it = items_add(w, g, FRAME_HARD);
 		it->term = job->term;
 		it->index = job->vote;
 	}
@@ -379,7 +379,7 @@ int wal_stage(struct wal *w, const struct wal_job *job, struct err *e)
 
 int wal_compact(struct wal *w, uint32_t group, uint64_t index, uint64_t term, struct err *e)
 {
-	struct group *g;
+	struct wal_group *g;
 	int rc = wal_alive(w, e);
 
 	if (rc)
@@ -411,14 +411,14 @@ uint64_t wal_staged_bytes(struct wal *w)
 	return bytes;
 }
 
-void wal_note_entry(struct group *g, struct segment *s, uint64_t index, uint32_t offset)
+void wal_note_entry(struct wal_group *g, struct segment *s, uint64_t index, uint32_t offset)
 {
 	group_points_note(g, index, s, offset);
 	s->last_live[g->slot] = index;
 	g->disk_last = index;
 }
 
-void wal_note_truncate(struct wal *w, struct group *g, uint64_t from)
+void wal_note_truncate(struct wal *w, struct wal_group *g, uint64_t from)
 {
 	group_points_cut(g, from);
 	for (size_t i = 0; i < w->segments_n; i++) {
@@ -430,7 +430,7 @@ void wal_note_truncate(struct wal *w, struct group *g, uint64_t from)
 		g->disk_last = from - 1;
 }
 
-void wal_note_compact(struct group *g, uint64_t index)
+void wal_note_compact(struct wal_group *g, uint64_t index)
 {
 	g->disk_compacted = index;
 	if (g->disk_last < index)
@@ -442,10 +442,10 @@ size_t wal_tail_evict(struct wal *w, struct blob **ret_blobs, size_t max)
 	size_t n = 0;
 
 	while (n < max && w->tail_bytes > w->tail_bytes_max) {
-		struct group *oldest = NULL;
+		struct wal_group *oldest = NULL;
 		uint64_t order = UINT64_MAX;
 		for (unsigned i = 0; i < w->groups_n; i++) {
-			struct group *g = w->groups[i];
+			struct wal_group *g = w->groups[i];
 			if (g->tail_first > g->last_index || g->tail_first > group_durable(g))
 				continue;
 			if (group_tail_at(g, g->tail_first)->order < order) {
@@ -468,7 +468,7 @@ bool wal_held_by(struct wal *w, uint32_t *ret_group, uint64_t *ret_index)
 
 	wal_lock(w);
 	for (unsigned i = 0; w->segments_n > 1 && i < w->groups_n && !held; i++) {
-		const struct group *g = w->groups[i];
+		const struct wal_group *g = w->groups[i];
 		if (w->segments[0]->last_live[i] >= g->first_index) {
 			*ret_group = g->id;
 			*ret_index = w->segments[0]->last_live[i];
@@ -510,7 +510,7 @@ uint64_t wal_term(struct wal *w, uint32_t group, uint64_t index)
 	uint64_t term = 0;
 
 	wal_lock(w);
-	const struct group *g = wal_group_find(w, group);
+	const struct wal_group *g = wal_group_find(w, group);
 	if (g)
 		term = index + 1 == g->first_index ? g->base_term : group_term_at(g, index);
 	wal_unlock(w);

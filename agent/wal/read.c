@@ -11,7 +11,7 @@
 #define READ_BUFFER_BYTES (128u << 10)
 
 /* What one wal_read has returned so far, and the segment that it is reading. */
-struct reading {
+struct wal_reading {
 	struct wal *w;
 	uint32_t group;
 	struct wal_entry *entries;
@@ -36,12 +36,12 @@ struct stretch {
 	uint32_t offset;
 };
 
-static bool wants_more(const struct reading *r, uint64_t size_bytes)
+static bool wants_more(const struct wal_reading *r, uint64_t size_bytes)
 {
 	return r->n < r->max && (r->n == 0 || r->bytes + size_bytes <= r->max_bytes);
 }
 
-static void take(struct reading *r, uint64_t index, uint64_t term, uint8_t kind,
+static void take(struct wal_reading *r, uint64_t index, uint64_t term, uint8_t kind,
 		 struct blob *take_data)
 {
 	r->entries[r->n++] = (struct wal_entry){
@@ -54,7 +54,7 @@ static void take(struct reading *r, uint64_t index, uint64_t term, uint8_t kind,
 }
 
 /* Lock held. */
-static void take_from_tail(struct reading *r, const struct group *g, uint64_t from)
+static void take_from_tail(struct wal_reading *r, const struct wal_group *g, uint64_t from)
 {
 	for (uint64_t i = from; i <= g->last_index; i++) {
 		const struct tail_slot *slot = group_tail_at(g, i);
@@ -73,7 +73,7 @@ void wal_unpin(struct wal *w, struct segment *s)
 	wal_unlock(w);
 }
 
-static void leave_segment(struct reading *r)
+static void leave_segment(struct wal_reading *r)
 {
 	if (r->file)
 		r->w->disk->close(r->file);
@@ -83,13 +83,14 @@ static void leave_segment(struct reading *r)
 	r->segment = NULL;
 }
 
-static int damaged(const struct reading *r, uint64_t offset, const char *what, struct err *e)
+static int damaged(const struct wal_reading *r, uint64_t offset, const char *what, struct err *e)
 {
 	return wal_found_damage(r->w, r->segment, offset, what, e);
 }
 
 /* Reads up to n bytes at the offset; *ret_p points into the buffer. */
-static int have(struct reading *r, uint64_t offset, size_t n, const uint8_t **ret_p, struct err *e)
+static int have(struct wal_reading *r, uint64_t offset, size_t n, const uint8_t **ret_p,
+		struct err *e)
 {
 	if (offset < r->buf_at || offset + n > r->buf_at + r->buf_n) {
 		r->buf_n = 0;
@@ -105,7 +106,7 @@ static int have(struct reading *r, uint64_t offset, size_t n, const uint8_t **re
 	return 0;
 }
 
-static int enter_segment(struct reading *r, struct segment *s, struct err *e)
+static int enter_segment(struct wal_reading *r, struct segment *s, struct err *e)
 {
 	char path[WAL_PATH_MAX + 32];
 
@@ -123,7 +124,7 @@ static int enter_segment(struct reading *r, struct segment *s, struct err *e)
 }
 
 /* Reads and verifies the payload of the frame at the offset. */
-static int read_payload(struct reading *r, uint64_t offset, const struct frame *f,
+static int read_payload(struct wal_reading *r, uint64_t offset, const struct wal_frame *f,
 			const uint8_t header[FRAME_HEADER_BYTES], struct blob **ret_data,
 			struct err *e)
 {
@@ -160,13 +161,13 @@ static int read_payload(struct reading *r, uint64_t offset, const struct frame *
 	return 0;
 }
 
-static int read_stretch(struct reading *r, const struct stretch *st, struct err *e)
+static int read_stretch(struct wal_reading *r, const struct stretch *st, struct err *e)
 {
 	uint64_t offset = st->offset, index = st->from;
 
 	while (index <= st->last) {
 		const uint8_t *p = NULL;
-		struct frame f;
+		struct wal_frame f;
 		uint8_t header[FRAME_HEADER_BYTES];
 		if (offset + FRAME_HEADER_BYTES > r->segment->bytes)
 			return damaged(r, offset, "an entry is missing before the segment's end",
@@ -197,7 +198,7 @@ static int read_stretch(struct reading *r, const struct stretch *st, struct err 
 
 /* Lock held: finds the part of a segment that contains `from`, which is below tail_first, and pins
  * the segment. */
-static struct segment *find_stretch(struct reading *r, const struct group *g, uint64_t from,
+static struct segment *find_stretch(struct wal_reading *r, const struct wal_group *g, uint64_t from,
 				    struct stretch *ret_stretch)
 {
 	size_t at = group_points_find(g, from);
@@ -216,14 +217,14 @@ static struct segment *find_stretch(struct reading *r, const struct group *g, ui
 	return s;
 }
 
-static int read_some(struct reading *r, uint64_t from, bool *ret_end, struct err *e)
+static int read_some(struct wal_reading *r, uint64_t from, bool *ret_end, struct err *e)
 {
 	struct wal *w = r->w;
 	struct stretch st;
 
 	*ret_end = true;
 	wal_lock(w);
-	struct group *g = wal_group_find(w, r->group);
+	struct wal_group *g = wal_group_find(w, r->group);
 	if (!g || from > g->last_index || from < g->first_index) {
 		/* Compacted during the read: return what was read so far. */
 		int rc = 0;
@@ -261,7 +262,7 @@ static int read_some(struct reading *r, uint64_t from, bool *ret_end, struct err
 int wal_read(struct wal *w, uint32_t group, uint64_t from, size_t n, uint64_t max_bytes,
 	     struct wal_entry *ret_entries, size_t *ret_n, struct err *e)
 {
-	struct reading r = {
+	struct wal_reading r = {
 		.w = w,
 		.group = group,
 		.entries = ret_entries,
@@ -286,12 +287,12 @@ int wal_read(struct wal *w, uint32_t group, uint64_t from, size_t n, uint64_t ma
 size_t wal_read_tail(struct wal *w, uint32_t group, uint64_t from, size_t n, uint64_t max_bytes,
 		     struct wal_entry *ret_entries)
 {
-	struct reading r = {.w = w, .entries = ret_entries, .max = n, .max_bytes = max_bytes};
+	struct wal_reading r = {.w = w, .entries = ret_entries, .max = n, .max_bytes = max_bytes};
 
 	if (atomic_load(&w->dead))
 		return 0;
 	wal_lock(w);
-	struct group *g = wal_group_find(w, group);
+	struct wal_group *g = wal_group_find(w, group);
 	if (g && from >= g->tail_first && from >= g->first_index)
 		take_from_tail(&r, g, from);
 	wal_unlock(w);

@@ -31,7 +31,7 @@ struct recovery {
 
 	uint8_t *buf; /* the scan's */
 	size_t buf_cap;
-	struct scan scan;
+	struct segment_scan scan;
 	struct segment_header header; /* of the current segment, and what was found there */
 	struct segment *segment;
 	struct disk_file *file;
@@ -39,7 +39,7 @@ struct recovery {
 	bool sealed;
 	struct scan_tail tail;
 
-	struct group *group;		    /* of the last frame, and usually of the next */
+	struct wal_group *group;	    /* of the last frame, and usually of the next */
 	uint64_t held_from[WAL_GROUPS_MAX]; /* entries below were in deleted segments */
 	bool stated[WAL_GROUPS_MAX];	    /* has its STATE frame in this segment */
 };
@@ -155,7 +155,7 @@ static int list_segments(struct recovery *r, struct err *e)
 	return check_spare(r, e);
 }
 
-static int group_of(struct recovery *r, const struct frame *f, struct err *e)
+static int group_of(struct recovery *r, const struct wal_frame *f, struct err *e)
 {
 	if (r->group && r->group->id == f->group)
 		return 0;
@@ -166,9 +166,9 @@ static int group_of(struct recovery *r, const struct frame *f, struct err *e)
 	return rc;
 }
 
-static int on_entry(struct recovery *r, const struct frame *f, uint32_t offset, struct err *e)
+static int on_entry(struct recovery *r, const struct wal_frame *f, uint32_t offset, struct err *e)
 {
-	struct group *g = r->group;
+	struct wal_group *g = r->group;
 
 	if (f->index != g->last_index + 1)
 		return refuse(r, offset, e, "entry %" PRIu64 " of group %u follows entry %" PRIu64,
@@ -184,9 +184,10 @@ static int on_entry(struct recovery *r, const struct frame *f, uint32_t offset, 
 	return 0;
 }
 
-static int on_truncate(struct recovery *r, const struct frame *f, uint32_t offset, struct err *e)
+static int on_truncate(struct recovery *r, const struct wal_frame *f, uint32_t offset,
+		       struct err *e)
 {
-	struct group *g = r->group;
+	struct wal_group *g = r->group;
 
 	if (f->index > g->last_index || f->index <= g->enc_compact_index)
 		return refuse(r, offset, e,
@@ -201,9 +202,9 @@ static int on_truncate(struct recovery *r, const struct frame *f, uint32_t offse
 	return 0;
 }
 
-static int on_compact(struct recovery *r, const struct frame *f, uint32_t offset, struct err *e)
+static int on_compact(struct recovery *r, const struct wal_frame *f, uint32_t offset, struct err *e)
 {
-	struct group *g = r->group;
+	struct wal_group *g = r->group;
 
 	if (f->index <= g->enc_compact_index || f->index > INDEX_MAX)
 		return refuse(r, offset, e, "group %u is compacted to %" PRIu64 " after %" PRIu64,
@@ -222,7 +223,7 @@ static int on_compact(struct recovery *r, const struct frame *f, uint32_t offset
 	return 0;
 }
 
-static int set_meta(struct group *g, struct slice meta, struct err *e)
+static int set_meta(struct wal_group *g, struct slice meta, struct err *e)
 {
 	struct blob *b = blob_new(meta.p, (uint32_t)meta.n);
 
@@ -234,10 +235,10 @@ static int set_meta(struct group *g, struct slice meta, struct err *e)
 }
 
 /* In the oldest segment this sets the group's state; in later ones it must match it. */
-static int on_state(struct recovery *r, const struct frame *f, struct slice payload,
+static int on_state(struct recovery *r, const struct wal_frame *f, struct slice payload,
 		    uint32_t offset, struct err *e)
 {
-	struct group *g = r->group;
+	struct wal_group *g = r->group;
 	struct frame_state s;
 
 	if (!frame_state_decode(payload, &s) || s.compact_index > f->index ||
@@ -263,7 +264,7 @@ static int on_state(struct recovery *r, const struct frame *f, struct slice payl
 	return s.meta.p ? set_meta(g, s.meta, e) : 0;
 }
 
-static int on_frame(struct recovery *r, const struct frame *f, struct slice payload,
+static int on_frame(struct recovery *r, const struct wal_frame *f, struct slice payload,
 		    uint32_t offset, struct err *e)
 {
 	if (f->kind == FRAME_SYNCED)
@@ -277,7 +278,7 @@ static int on_frame(struct recovery *r, const struct frame *f, struct slice payl
 	int rc = group_of(r, f, e);
 	if (rc)
 		return rc;
-	struct group *g = r->group;
+	struct wal_group *g = r->group;
 	switch (f->kind) {
 	case FRAME_ENTRY:
 		rc = on_entry(r, f, offset, e);
@@ -399,7 +400,7 @@ static int walk_segment(struct recovery *r, bool newest, struct err *e)
 	r->sealed = false;
 	while (!r->sealed) {
 		enum scan_result result;
-		struct frame f;
+		struct wal_frame f;
 		struct slice payload;
 		uint32_t offset = r->scan.offset;
 		int rc = 0;
@@ -458,7 +459,7 @@ static int settle_groups(struct recovery *r, struct err *e)
 	struct wal *w = r->w;
 
 	for (unsigned i = 0; i < w->groups_n; i++) {
-		struct group *g = w->groups[i];
+		struct wal_group *g = w->groups[i];
 		if (r->held_from[i] > g->enc_compact_index + 1)
 			return err_set(
 				e, ERR_CORRUPT,

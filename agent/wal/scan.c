@@ -5,13 +5,13 @@
 #include <errno.h>
 #include <string.h>
 
-void scan_begin(struct scan *s, const struct disk *disk, struct disk_file *file,
+void scan_begin(struct segment_scan *s, const struct disk *disk, struct disk_file *file,
 		const struct segment_header *h, uint32_t crc)
 {
 	uint8_t *buf = s->buf;
 	size_t buf_cap = s->buf_cap;
 
-	*s = (struct scan){
+	*s = (struct segment_scan){
 		.disk = disk,
 		.file = file,
 		.bytes = h->bytes,
@@ -24,7 +24,8 @@ void scan_begin(struct scan *s, const struct disk *disk, struct disk_file *file,
 	};
 }
 
-int scan_read(struct scan *s, uint8_t *to, size_t n, uint64_t offset, size_t *ret_n, struct err *e)
+int scan_read(struct segment_scan *s, uint8_t *to, size_t n, uint64_t offset, size_t *ret_n,
+	      struct err *e)
 {
 	size_t before = offset % DISK_PAST_CACHE_BYTES, got;
 	struct err why;
@@ -51,8 +52,8 @@ int scan_read(struct scan *s, uint8_t *to, size_t n, uint64_t offset, size_t *re
 }
 
 /* Makes n <= buf_cap bytes at `offset` available; *ret_n < n only at the end of the segment. */
-static int have(struct scan *s, uint64_t offset, size_t n, const uint8_t **ret_p, size_t *ret_n,
-		struct err *e)
+static int have(struct segment_scan *s, uint64_t offset, size_t n, const uint8_t **ret_p,
+		size_t *ret_n, struct err *e)
 {
 	if (offset < s->buf_at || offset + n > s->buf_at + s->buf_n) {
 		size_t want = s->buf_cap;
@@ -82,7 +83,7 @@ static int have(struct scan *s, uint64_t offset, size_t n, const uint8_t **ret_p
 
 /* Computes the checksum of the frame at `offset`, whose header is given, reading it piece by piece.
  * Changes the buffer. */
-static int crc_of(struct scan *s, uint32_t offset, const uint8_t *header, uint32_t n,
+static int crc_of(struct segment_scan *s, uint32_t offset, const uint8_t *header, uint32_t n,
 		  uint32_t *ret_crc, struct err *e)
 {
 	uint32_t crc = frame_crc_begin(header, s->seed, offset);
@@ -103,12 +104,12 @@ static int crc_of(struct scan *s, uint32_t offset, const uint8_t *header, uint32
 	return 0;
 }
 
-int scan_next(struct scan *s, struct frame *ret_frame, struct slice *ret_payload,
+int scan_next(struct segment_scan *s, struct wal_frame *ret_frame, struct slice *ret_payload,
 	      enum scan_result *ret_result, struct err *e)
 {
 	const uint8_t *p;
 	size_t got;
-	struct frame f;
+	struct wal_frame f;
 
 	*ret_result = SCAN_BAD;
 	int rc = have(s, s->offset, FRAME_HEADER_BYTES, &p, &got, e);
@@ -159,10 +160,10 @@ static bool all_zero(const uint8_t *p, size_t n)
 
 /* Checks whether a valid frame at `at` proves that data before it was lost. `header` is a copy of
  * its header. */
-static int look_for_proof(struct scan *s, uint32_t at, const uint8_t *header,
+static int look_for_proof(struct segment_scan *s, uint32_t at, const uint8_t *header,
 			  struct scan_tail *tail, struct err *e)
 {
-	struct frame f;
+	struct wal_frame f;
 	uint32_t crc;
 
 	if (!frame_decode(header, at, s->bytes - at, &f) || f.synced <= s->offset ||
@@ -176,7 +177,7 @@ static int look_for_proof(struct scan *s, uint32_t at, const uint8_t *header,
 	return rc;
 }
 
-int scan_tail(struct scan *s, struct scan_tail *ret_tail, struct err *e)
+int scan_tail(struct segment_scan *s, struct scan_tail *ret_tail, struct err *e)
 {
 	struct scan_tail tail = {.dirty_end = s->offset};
 	uint64_t at = s->offset;

@@ -7,7 +7,7 @@
 
 #define SCAN_BUFFER_BYTES_MIN (128u << 10) /* larger than any frame except entries */
 
-struct scan {
+struct segment_scan {
 	const struct disk *disk;
 	struct disk_file *file;
 	uint64_t bytes; /* of the segment */
@@ -33,15 +33,16 @@ enum scan_result {
 };
 
 /* Starts after the header page, whose checksum is `crc`. */
-void scan_begin(struct scan *s, const struct disk *disk, struct disk_file *file,
+void scan_begin(struct segment_scan *s, const struct disk *disk, struct disk_file *file,
 		const struct segment_header *h, uint32_t crc);
 
 /* As the disk's pread, for at most buf_cap bytes. */
-int scan_read(struct scan *s, uint8_t *to, size_t n, uint64_t offset, size_t *ret_n, struct err *e);
+int scan_read(struct segment_scan *s, uint8_t *to, size_t n, uint64_t offset, size_t *ret_n,
+	      struct err *e);
 
 /* Reads the frame at s->offset, and advances only if it returns SCAN_FRAME. *ret_payload is valid
  * until the next call, and empty (p NULL) for an entry. ERR_IO. */
-int scan_next(struct scan *s, struct frame *ret_frame, struct slice *ret_payload,
+int scan_next(struct segment_scan *s, struct wal_frame *ret_frame, struct slice *ret_payload,
 	      enum scan_result *ret_result, struct err *e);
 
 /* What follows the last valid frame. */
@@ -51,6 +52,6 @@ struct scan_tail {
 			       synced; 0: none */
 	uint32_t proof_synced;
 };
-int scan_tail(struct scan *s, struct scan_tail *ret_tail, struct err *e);
+int scan_tail(struct segment_scan *s, struct scan_tail *ret_tail, struct err *e);
 
 #endif

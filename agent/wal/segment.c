@@ -214,7 +214,7 @@ bool frame_is_zero(const uint8_t header[FRAME_HEADER_BYTES])
 	return any == 0;
 }
 
-void frame_encode(struct frame *f, uint32_t seed, uint32_t offset, const struct slice *payload,
+void frame_encode(struct wal_frame *f, uint32_t seed, uint32_t offset, const struct slice *payload,
 		  int payload_n, uint8_t header[FRAME_HEADER_BYTES])
 {
 	static const uint8_t zeros[FRAME_ALIGN];
@@ -241,7 +241,7 @@ void frame_encode(struct frame *f, uint32_t seed, uint32_t offset, const struct 
 }
 
 bool frame_decode(const uint8_t header[FRAME_HEADER_BYTES], uint32_t offset, uint64_t room,
-		  struct frame *ret_frame)
+		  struct wal_frame *ret_frame)
 {
 	uint8_t kind = header[6];
 	uint32_t length = get32(header + 8), synced = get32(header + 16);
@@ -258,7 +258,7 @@ bool frame_decode(const uint8_t header[FRAME_HEADER_BYTES], uint32_t offset, uin
 	if (kind == 0 || kind >= FRAME_KINDS || length < least || length > most ||
 	    frame_bytes(length) > room || synced > offset)
 		return false;
-	*ret_frame = (struct frame){
+	*ret_frame = (struct wal_frame){
 		.kind = kind,
 		.entry_kind = header[7],
 		.length = length,
@@ -352,8 +352,8 @@ int segment_put_raw(struct segment_out *o, const uint8_t *p, uint32_t n, struct 
 	return 0;
 }
 
-int segment_put(struct segment_out *o, struct frame *f, const struct slice *payload, int payload_n,
-		struct err *e)
+int segment_put(struct segment_out *o, struct wal_frame *f, const struct slice *payload,
+		int payload_n, struct err *e)
 {
 	size_t copied = FRAME_HEADER_BYTES + FRAME_ALIGN;
 	uint8_t header[FRAME_HEADER_BYTES];

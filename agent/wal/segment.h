@@ -47,7 +47,7 @@ enum frame_kind {
 	FRAME_KINDS
 };
 
-struct frame {
+struct wal_frame {
 	uint8_t kind; /* enum frame_kind */
 	uint8_t entry_kind;
 	uint32_t length; /* of the payload */
@@ -85,13 +85,13 @@ uint32_t segment_seed(const uint8_t id[SEGMENT_ID_BYTES]);
 
 /* Writes the header of a frame at `offset` of a segment with `seed`. `rest` is its payload in
  * `payload_n` pieces, without padding. Sets f->crc and f->length. */
-void frame_encode(struct frame *f, uint32_t seed, uint32_t offset, const struct slice *payload,
+void frame_encode(struct wal_frame *f, uint32_t seed, uint32_t offset, const struct slice *payload,
 		  int payload_n, uint8_t header[FRAME_HEADER_BYTES]);
 
 /* Decodes a frame's header. Returns false if it cannot be a frame at that offset with `room` bytes
  * left; the payload then need not be read. Does not verify the checksum. */
 bool frame_decode(const uint8_t header[FRAME_HEADER_BYTES], uint32_t offset, uint64_t room,
-		  struct frame *ret_frame);
+		  struct wal_frame *ret_frame);
 
 /* The 16-bit check of a frame's header, which works without the payload. */
 bool frame_check(const uint8_t header[FRAME_HEADER_BYTES], uint32_t seed, uint32_t offset);
@@ -109,7 +109,7 @@ bool frame_state_decode(struct slice payload, struct frame_state *ret_state);
 /* Writes frames in batches. Small payloads are copied; large ones are written from their place in
  * memory, so they must stay valid until the flush. */
 struct segment_out {
-	struct append file; /* the caller begins and ends it */
+	struct wal_appender file; /* the caller begins and ends it */
 	uint32_t seed;
 	uint32_t chain;	 /* checksum of the last frame put */
 	uint32_t synced; /* written into each frame */
@@ -134,8 +134,8 @@ void segment_out_at(struct segment_out *o, struct disk_file *file, uint32_t seed
 /* Adds raw bytes (the header page) at the offset; they must stay valid until the flush. */
 int segment_put_raw(struct segment_out *o, const uint8_t *p, uint32_t n, struct err *e);
 /* Sets f->prev, synced, crc, length. The caller ensures that the frame fits into the segment. */
-int segment_put(struct segment_out *o, struct frame *f, const struct slice *payload, int payload_n,
-		struct err *e);
+int segment_put(struct segment_out *o, struct wal_frame *f, const struct slice *payload,
+		int payload_n, struct err *e);
 int segment_flush(struct segment_out *o, struct err *e);
 
 #endif

@@ -33,7 +33,7 @@ static size_t count_fitting(const struct wal *w, uint64_t room)
 }
 
 /* Updates the group's encoded state with the frame just written. */
-static void note_encoded(struct group *g, const struct item *it)
+static void note_encoded(struct wal_group *g, const struct wal_item *it)
 {
 	g->encoded = true;
 	switch (it->kind) {
@@ -64,14 +64,14 @@ static void note_encoded(struct group *g, const struct item *it)
 static int put_items(struct wal *w, size_t from, size_t n, struct err *e)
 {
 	for (size_t i = from; i < from + n; i++) {
-		struct item *it = &w->taking.row[i];
+		struct wal_item *it = &w->taking.row[i];
 		/* Slots are never removed, and the group existed when the item was staged. */
-		struct group *g = w->groups[it->slot];
+		struct wal_group *g = w->groups[it->slot];
 		it->segment = w->segment;
 		it->offset = w->out.offset;
 		if (it->kind == 0)
 			continue;
-		struct frame f = {
+		struct wal_frame f = {
 			.kind = it->kind,
 			.entry_kind = it->entry_kind,
 			.group = g->id,
@@ -89,7 +89,7 @@ static int put_items(struct wal *w, size_t from, size_t n, struct err *e)
 
 static int put_bare(struct wal *w, enum frame_kind kind, struct err *e)
 {
-	struct frame f = {.kind = (uint8_t)kind};
+	struct wal_frame f = {.kind = (uint8_t)kind};
 
 	return segment_put(&w->out, &f, NULL, 0, e);
 }
@@ -123,7 +123,7 @@ static int put_states(struct wal *w, unsigned n, struct err *e)
 	static const uint8_t one = 1;
 
 	for (unsigned i = 0; i < n; i++) {
-		struct group *g = w->groups[i];
+		struct wal_group *g = w->groups[i];
 		uint8_t head[FRAME_STATE_BYTES];
 		if (!g->encoded)
 			continue;
@@ -133,7 +133,7 @@ static int put_states(struct wal *w, unsigned n, struct err *e)
 			.compact_index = g->enc_compact_index,
 			.compact_term = g->enc_compact_term,
 		};
-		struct frame f = {.kind = FRAME_STATE, .group = g->id, .index = g->enc_last};
+		struct wal_frame f = {.kind = FRAME_STATE, .group = g->id, .index = g->enc_last};
 		struct slice parts[3] = {{head, sizeof head}, {&one, 1}, {NULL, 0}};
 		if (g->enc_meta)
 			parts[2] = blob_slice(g->enc_meta);
@@ -282,9 +282,9 @@ int wal_vouch(struct wal *w, bool sync, struct err *e)
 }
 
 /* Lock held: updates the durable state for one item that is on disk. */
-static void publish(struct wal *w, struct item *it, struct wal_synced *rows, size_t *n)
+static void publish(struct wal *w, struct wal_item *it, struct wal_synced *rows, size_t *n)
 {
-	struct group *g = w->groups[it->slot];
+	struct wal_group *g = w->groups[it->slot];
 
 	switch (it->kind) {
 	case FRAME_ENTRY:
@@ -353,7 +353,7 @@ static int reserve_points(struct wal *w, struct err *e)
 	 * the bytes of all groups, so each group may need a point for each step. */
 	uint64_t all = 0;
 	for (size_t i = w->taking_at; i < w->taking.n; i++) {
-		const struct item *it = &w->taking.row[i];
+		const struct wal_item *it = &w->taking.row[i];
 		entries[it->slot] += it->kind == FRAME_ENTRY;
 		want[it->slot] += it->kind == FRAME_TRUNCATE;
 		all += wal_item_bytes(it);
@@ -420,12 +420,12 @@ static int sync_round(struct wal *w, struct wal_synced *rows, size_t *ret_n, boo
 /* Takes the staged list for writing. */
 static void take_staged(struct wal *w)
 {
-	struct items done = w->taking;
+	struct wal_items done = w->taking;
 
 	done.n = 0;
 	if (done.cap > ITEMS_KEPT) {
 		free(done.row);
-		done = (struct items){0};
+		done = (struct wal_items){0};
 	}
 	wal_lock(w);
 	w->taking = w->staged;

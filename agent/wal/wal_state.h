@@ -31,7 +31,7 @@ struct segment {
 	uint64_t last_live[WAL_GROUPS_MAX];
 };
 
-struct item {
+struct wal_item {
 	uint8_t kind; /* enum frame_kind; 0: no frame, marks the end of a job */
 	uint8_t entry_kind;
 	uint8_t slot;
@@ -45,13 +45,13 @@ struct item {
 };
 
 /* Size of its frame in the log. */
-static inline uint32_t wal_item_bytes(const struct item *it)
+static inline uint32_t wal_item_bytes(const struct wal_item *it)
 {
 	return it->kind ? frame_bytes(it->data ? it->data->size_bytes : 0) : 0;
 }
 
-struct items {
-	struct item *row;
+struct wal_items {
+	struct wal_item *row;
 	size_t n;
 	size_t cap;
 };
@@ -75,13 +75,13 @@ struct wal {
 	atomic_bool disk_low; /* as set by wal_disk_low */
 	atomic_bool disk_tight;
 
-	struct group *groups[WAL_GROUPS_MAX];
+	struct wal_group *groups[WAL_GROUPS_MAX];
 	unsigned groups_n;
 	uint64_t state_bytes; /* of the STATE frames of as many groups as possible */
 	uint64_t tail_bytes;
 	uint64_t order;
 
-	struct items staged;
+	struct wal_items staged;
 	uint64_t staged_bytes;
 
 	struct segment **segments; /* oldest first; the last is the current one */
@@ -111,7 +111,7 @@ struct wal {
 	uint64_t deleting;
 
 	/* for the writer: used only by wal_open, wal_sync and wal_free */
-	struct items taking;
+	struct wal_items taking;
 	size_t taking_at;
 	struct disk_file *file; /* of the current segment */
 	struct segment *segment;
@@ -129,9 +129,9 @@ int wal_alive(struct wal *w, struct err *e);
 int wal_die(struct wal *w, struct err *e);
 
 /* Lock held. NULL: unknown group. */
-struct group *wal_group_find(struct wal *w, uint32_t id);
+struct wal_group *wal_group_find(struct wal *w, uint32_t id);
 /* The same, but creates the group if it is unknown. ERR_LIMIT, ERR_NOMEM. */
-int wal_group_get(struct wal *w, uint32_t id, struct group **ret_group, struct err *e);
+int wal_group_get(struct wal *w, uint32_t id, struct wal_group **ret_group, struct err *e);
 
 void wal_path(const struct wal *w, const char *name, char ret_path[WAL_PATH_MAX + 32]);
 void wal_segment_path(const struct wal *w, uint64_t sequence, char ret_path[WAL_PATH_MAX + 32]);
@@ -147,9 +147,9 @@ uint64_t wal_next_sequence(const struct wal *w);
 uint32_t wal_state_frame_bytes(const struct blob *meta);
 
 /* Lock held (or recovery): records what is durable, in log order. Points must be reserved. */
-void wal_note_entry(struct group *g, struct segment *s, uint64_t index, uint32_t offset);
-void wal_note_truncate(struct wal *w, struct group *g, uint64_t from);
-void wal_note_compact(struct group *g, uint64_t index);
+void wal_note_entry(struct wal_group *g, struct segment *s, uint64_t index, uint32_t offset);
+void wal_note_truncate(struct wal *w, struct wal_group *g, uint64_t from);
+void wal_note_compact(struct wal_group *g, uint64_t index);
 
 /* Lock held: removes up to `max` durable entries from the tail, oldest first, while it is over its
  * limit. The caller drops them after releasing the lock. */

@@ -19,7 +19,7 @@
 /* A node's hello tells which node answers at an address. */
 static void on_state(void *ctx, struct rpc_conn *conn, bool up, const struct err *why)
 {
-	struct node *n = ctx;
+	struct client_member *n = ctx;
 	struct link_identity peer;
 
 	(void)why;
@@ -27,7 +27,7 @@ static void on_state(void *ctx, struct rpc_conn *conn, bool up, const struct err
 		atomic_store(&n->id, peer.node_id);
 }
 
-static int conn_make(struct node *n, struct rpc_conn **ret_conn, struct err *e)
+static int conn_make(struct client_member *n, struct rpc_conn **ret_conn, struct err *e)
 {
 	struct link_identity expect = {.kind = LINK_NODE, .node_id = atomic_load(&n->id)};
 
@@ -41,7 +41,7 @@ static int conn_make(struct node *n, struct rpc_conn **ret_conn, struct err *e)
 
 struct rpc_conn *route_conn(struct client *c, unsigned node, unsigned slot)
 {
-	struct node *n = &c->nodes[node];
+	struct client_member *n = &c->nodes[node];
 	struct rpc_conn *conn = atomic_load(&n->conns[slot]);
 
 	if (conn)
@@ -67,7 +67,7 @@ static void conns_free(struct client *c)
 int client_node_init(struct client *c, unsigned at, const struct link_identity *who,
 		     const char *address, struct err *e)
 {
-	struct node *n = &c->nodes[at];
+	struct client_member *n = &c->nodes[at];
 	struct rpc_conn *conn;
 
 	n->client = c;

@@ -20,7 +20,7 @@
 #define SPACES_MAX 65536
 #define SEEN_MAX 256 /* groups for which a caller remembers an index */
 
-struct node {
+struct client_member {
 	struct client *client;
 	char address[LINK_ADDRESS_MAX];
 	uint32_t _Atomic id; /* 0: not known; learned from its hello */
@@ -41,7 +41,7 @@ struct space {
 
 struct client {
 	struct hub *hub;
-	struct node nodes[CLIENT_NODES_MAX];
+	struct client_member nodes[CLIENT_NODES_MAX];
 	atomic_uint nodes_n;	 /* only rises; nodes below it are fully initialised */
 	atomic_bool meeting;	 /* a node is being asked for the members */
 	uint64_t _Atomic met_us; /* when it was last asked */
@@ -58,7 +58,7 @@ struct client {
 	uint64_t active; /* requests under way */
 };
 
-struct seen {
+struct seen_index {
 	uint64_t group, index;
 };
 
@@ -71,7 +71,7 @@ struct caller {
 	char shard[SQL_NAMESPACE_MAX]; /* the user shard that it was sent to, or "" */
 	unsigned slot;		       /* index into a node's connections */
 	unsigned home;		       /* the node to ask first if any will do */
-	struct seen *seen;
+	struct seen_index *seen;
 	size_t seen_n;
 	bool changed_meta;    /* the last request may have dropped or created its namespace */
 	uint64_t next_age_us; /* caller_continue(); 0: the next request is new */
@@ -104,7 +104,7 @@ struct caller {
 	int lost_at;	     /* the node whose link was closed during this first step; or -1 */
 	atomic_bool expired; /* these three are for relay.h */
 	bool unanswered;
-	struct seen outdated;
+	struct seen_index outdated;
 	client_done *done;
 	void *ctx;
 	struct hub_timer retry;

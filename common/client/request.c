@@ -45,13 +45,13 @@ static void learn(struct caller *k, const struct sql_answer *a)
 	}
 	uint64_t *index = seen_index(k, a->group);
 	if (!index) {
-		struct seen *more = NULL;
+		struct seen_index *more = NULL;
 		if (k->seen_n < SEEN_MAX)
 			more = realloc(k->seen, (k->seen_n + 1) * sizeof *more);
 		if (!more)
 			return;
 		k->seen = more;
-		k->seen[k->seen_n] = (struct seen){a->group, 0};
+		k->seen[k->seen_n] = (struct seen_index){a->group, 0};
 		index = &k->seen[k->seen_n++].index;
 	}
 	if (a->index > *index)
@@ -389,7 +389,7 @@ void request_done(void *ctx, int status, struct slice body)
 		/* This try has failed, but an earlier one without an answer may still succeed. */
 		note(k, a.status, a.message);
 		if (a.status == ERR_OUTDATED)
-			k->outdated = (struct seen){a.group, a.index};
+			k->outdated = (struct seen_index){a.group, a.index};
 		finish_failed(k, a.status, k->last_text);
 	} else {
 		finish(k, &a);

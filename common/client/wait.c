@@ -2,14 +2,14 @@
 
 #include "common/latch.h"
 
-struct waiter {
+struct client_waiter {
 	struct latch latch;
 	struct buf *body;
 };
 
 static void wait_over(void *ctx, const struct sql_answer *answer)
 {
-	struct waiter *w = ctx;
+	struct client_waiter *w = ctx;
 
 	buf_clear(w->body);
 	sql_answer_encode(w->body, answer);
@@ -19,7 +19,7 @@ static void wait_over(void *ctx, const struct sql_answer *answer)
 int client_wait(struct caller *k, const struct client_request *r, struct buf *ret_body,
 		struct sql_answer *ret_answer, struct err *e)
 {
-	struct waiter w = {.latch = LATCH(1), .body = ret_body};
+	struct client_waiter w = {.latch = LATCH(1), .body = ret_body};
 	struct sql_answer a;
 	int rc = client_start(k, r, wait_over, &w, e);
 

@@ -210,13 +210,13 @@ bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, en
 }
 
 /* A position among the words of all columns. */
-struct position {
+struct word_position {
 	const struct fulltext_row *row;
 	size_t next_column;
 	struct slice rest;
 };
 
-static bool next_in_row(struct position *p, struct slice *ret)
+static bool next_in_row(struct word_position *p, struct slice *ret)
 {
 	while (!p->rest.n || !fulltext_next_word(&p->rest, ret)) {
 		if (p->next_column == p->row->n)
@@ -228,14 +228,14 @@ static bool next_in_row(struct position *p, struct slice *ret)
 
 /* How many words to skip before the next n can contain all words of the phrase. -1: they never do.
  */
-static int64_t words_to_skip(struct position from, struct slice phrase, int64_t n,
+static int64_t words_to_skip(struct word_position from, struct slice phrase, int64_t n,
 			     enum weights weights)
 {
 	struct slice word, wanted;
 	bool counts = false;
 
 	while (fulltext_next_word(&phrase, &wanted)) {
-		struct position p = from;
+		struct word_position p = from;
 		int64_t place = 0;
 		if (fulltext_is_ignored(wanted))
 			continue;
@@ -254,7 +254,7 @@ static int64_t words_to_skip(struct position from, struct slice phrase, int64_t 
 bool fulltext_has_near(const struct fulltext_row *row, struct slice phrase, int64_t distance,
 		       enum weights weights)
 {
-	struct position p = {.row = row};
+	struct word_position p = {.row = row};
 	struct slice word;
 	int64_t skip;
 

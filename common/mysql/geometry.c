@@ -53,20 +53,20 @@ void geometry_put_coordinate(struct buf *wkb, double v)
 	wire_u64(wkb, bits);
 }
 
-struct reader {
+struct wkb_reader {
 	struct rd rd;
 	struct geometry_output to;
 	struct geometry found;
 	bool any_order, big_endian;
 };
 
-static void print(struct reader *r, const char *text)
+static void print(struct wkb_reader *r, const char *text)
 {
 	if (r->to.wkt)
 		buf_put_text(r->to.wkt, text);
 }
 
-static void print_coordinate(struct reader *r, double v)
+static void print_coordinate(struct wkb_reader *r, double v)
 {
 	char text[NUMBER_TEXT_MAX];
 
@@ -75,14 +75,14 @@ static void print_coordinate(struct reader *r, double v)
 	buf_append(r->to.wkt, text, number_text(fabs(v), text));
 }
 
-static uint32_t read_number(struct reader *r)
+static uint32_t read_number(struct wkb_reader *r)
 {
 	uint32_t n = rd_u32(&r->rd);
 
 	return r->big_endian ? bswap_32(n) : n;
 }
 
-static uint32_t read_count(struct reader *r, uint32_t least)
+static uint32_t read_count(struct wkb_reader *r, uint32_t least)
 {
 	uint32_t n = read_number(r);
 
@@ -92,7 +92,7 @@ static uint32_t read_count(struct reader *r, uint32_t least)
 	return n;
 }
 
-static void read_point(struct reader *r, double ret[2])
+static void read_point(struct wkb_reader *r, double ret[2])
 {
 	for (int i = 0; i < 2; i++) {
 		uint64_t bits = rd_u64(&r->rd);
@@ -113,7 +113,7 @@ static void read_point(struct reader *r, double ret[2])
 }
 
 /* Returns whether the last point is the first one again. */
-static bool read_points(struct reader *r, uint32_t n)
+static bool read_points(struct wkb_reader *r, uint32_t n)
 {
 	double first[2] = {0}, last[2] = {0};
 
@@ -125,7 +125,8 @@ static bool read_points(struct reader *r, uint32_t n)
 	return first[0] == last[0] && first[1] == last[1];
 }
 
-static enum geometry_kind read_geometry(struct reader *r, enum geometry_kind wanted, unsigned depth)
+static enum geometry_kind read_geometry(struct wkb_reader *r, enum geometry_kind wanted,
+					unsigned depth)
 {
 	uint8_t order = rd_u8(&r->rd);
 
@@ -158,7 +159,7 @@ static enum geometry_kind read_geometry(struct reader *r, enum geometry_kind wan
 
 bool geometry_read(struct slice value, struct geometry *ret)
 {
-	struct reader r = {.rd = rd_of(value)};
+	struct wkb_reader r = {.rd = rd_of(value)};
 
 	r.found.srid = rd_u32(&r.rd);
 	r.found.wkb = slice_of(r.rd.p, rd_left(&r.rd));
@@ -171,7 +172,7 @@ bool geometry_read(struct slice value, struct geometry *ret)
 
 bool geometry_convert(struct slice wkb, struct geometry_output to)
 {
-	struct reader r = {.rd = rd_of(wkb), .to = to, .any_order = true};
+	struct wkb_reader r = {.rd = rd_of(wkb), .to = to, .any_order = true};
 
 	read_geometry(&r, GEOMETRY_ANY, 0);
 	return rd_end(&r.rd);

@@ -8,12 +8,12 @@
 
 #define NUMBER_STEPS 200
 
-struct parser {
+struct wkt_parser {
 	struct slice rest; /* never begins with a space */
 	struct buf *wkb;
 };
 
-static struct slice take(struct parser *p, size_t n)
+static struct slice take(struct wkt_parser *p, size_t n)
 {
 	struct slice token = slice_of(p->rest.p, n);
 
@@ -23,12 +23,12 @@ static struct slice take(struct parser *p, size_t n)
 	return token;
 }
 
-static bool take_symbol(struct parser *p, const char *symbol)
+static bool take_symbol(struct wkt_parser *p, const char *symbol)
 {
 	return slice_begins(p->rest, symbol) && take(p, 1).n;
 }
 
-static struct slice take_word(struct parser *p)
+static struct slice take_word(struct wkt_parser *p)
 {
 	size_t n = 0;
 
@@ -37,7 +37,7 @@ static struct slice take_word(struct parser *p)
 	return take(p, n);
 }
 
-static bool parse_point(struct parser *p, bool enclosed)
+static bool parse_point(struct wkt_parser *p, bool enclosed)
 {
 	if (enclosed && !take_symbol(p, "("))
 		return false;
@@ -50,10 +50,10 @@ static bool parse_point(struct parser *p, bool enclosed)
 	return !enclosed || take_symbol(p, ")");
 }
 
-static bool parse_geometry(struct parser *p, unsigned depth);
+static bool parse_geometry(struct wkt_parser *p, unsigned depth);
 
 /* What follows the name of any kind but a point. */
-static bool parse_list(struct parser *p, enum geometry_kind kind, unsigned depth)
+static bool parse_list(struct wkt_parser *p, enum geometry_kind kind, unsigned depth)
 {
 	size_t count_at = p->wkb->len;
 	uint32_t n = 0;
@@ -84,7 +84,7 @@ static bool parse_list(struct parser *p, enum geometry_kind kind, unsigned depth
 	return ok && take_symbol(p, ")");
 }
 
-static bool parse_geometry(struct parser *p, unsigned depth)
+static bool parse_geometry(struct wkt_parser *p, unsigned depth)
 {
 	enum geometry_kind kind = geometry_named(take_word(p));
 
@@ -96,7 +96,7 @@ static bool parse_geometry(struct parser *p, unsigned depth)
 
 bool geometry_parse(struct slice wkt, struct buf *wkb)
 {
-	struct parser p = {wkt, wkb};
+	struct wkt_parser p = {wkt, wkb};
 
 	take(&p, 0);
 	return parse_geometry(&p, 0) && p.rest.n == 0;

@@ -45,14 +45,14 @@ static struct slice escape_again(struct json_tree *t, struct slice text, size_t 
 	return text;
 }
 
-struct member {
+struct json_member {
 	struct json_node *node;
 	uint32_t place;
 };
 
 static int by_key(const void *a, const void *b)
 {
-	const struct member *x = a, *y = b;
+	const struct json_member *x = a, *y = b;
 	struct slice p = x->node->key, q = y->node->key;
 	int order = p.n != q.n || !p.n ? (p.n > q.n) - (p.n < q.n) : memcmp(p.p, q.p, p.n);
 
@@ -61,14 +61,14 @@ static int by_key(const void *a, const void *b)
 
 static void sort_members(struct json_tree *t, struct json_node *object)
 {
-	struct member *all = calloc(object->n, sizeof *all);
+	struct json_member *all = calloc(object->n, sizeof *all);
 	uint32_t n = 0;
 
 	t->failed |= !all;
 	if (!all)
 		return;
 	for (struct json_node *m = object->first; m; m = m->next, n++)
-		all[n] = (struct member){m, n};
+		all[n] = (struct json_member){m, n};
 	qsort(all, n, sizeof *all, by_key);
 	object->first = object->last = NULL;
 	object->n = 0;

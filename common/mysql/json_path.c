@@ -4,17 +4,17 @@
 #include <ctype.h>
 #include <string.h>
 
-struct reader {
+struct path_reader {
 	const uint8_t *p, *end;
 };
 
-static void skip_blanks(struct reader *r)
+static void skip_blanks(struct path_reader *r)
 {
 	while (r->p < r->end && isspace(*r->p))
 		r->p++;
 }
 
-static bool take(struct reader *r, const char *word)
+static bool take(struct path_reader *r, const char *word)
 {
 	size_t n = strlen(word);
 
@@ -26,7 +26,7 @@ static bool take(struct reader *r, const char *word)
 }
 
 /* a, "a b", * */
-static bool member(struct reader *r, struct json_step *s)
+static bool member(struct path_reader *r, struct json_step *s)
 {
 	skip_blanks(r);
 	const uint8_t *begin = r->p;
@@ -48,7 +48,7 @@ static bool member(struct reader *r, struct json_step *s)
 }
 
 /* 3, -1, last, last-2 */
-static bool index_of(struct reader *r, int64_t *ret)
+static bool index_of(struct path_reader *r, int64_t *ret)
 {
 	bool last = take(r, "last"), minus = take(r, "-");
 	int64_t v = 0;
@@ -61,7 +61,7 @@ static bool index_of(struct reader *r, int64_t *ret)
 	return r->p > begin || (last && !minus);
 }
 
-static bool element(struct reader *r, struct json_step *s, bool *several)
+static bool element(struct path_reader *r, struct json_step *s, bool *several)
 {
 	s->kind = JSON_STEP_INDEX;
 	if (take(r, "*")) {
@@ -80,7 +80,7 @@ static bool element(struct reader *r, struct json_step *s, bool *several)
 
 bool json_path_read(struct slice text, struct json_path *ret)
 {
-	struct reader r = {text.p, text.n ? text.p + text.n : text.p};
+	struct path_reader r = {text.p, text.n ? text.p + text.n : text.p};
 
 	ret->n = 0;
 	ret->several = false;
@@ -106,17 +106,17 @@ int64_t json_step_index(int64_t index, uint32_t n)
 	return index < 0 ? index + n : index;
 }
 
-struct search {
+struct json_path_search {
 	const struct json_path *path;
 	unsigned steps;
 	bool (*found)(void *ctx, struct json_node *node);
 	void *ctx;
 };
 
-static bool walk(const struct search *s, unsigned at, struct json_node *node);
+static bool walk(const struct json_path_search *s, unsigned at, struct json_node *node);
 
 /* The members that a step selects. */
-static bool walk_members(const struct search *s, unsigned at, struct json_node *node)
+static bool walk_members(const struct json_path_search *s, unsigned at, struct json_node *node)
 {
 	const struct json_step *step = &s->path->steps[at];
 	bool all = step->kind != JSON_STEP_INDEX;
@@ -130,7 +130,7 @@ static bool walk_members(const struct search *s, unsigned at, struct json_node *
 	return true;
 }
 
-static bool walk_deep(const struct search *s, unsigned at, struct json_node *node)
+static bool walk_deep(const struct json_path_search *s, unsigned at, struct json_node *node)
 {
 	if (!walk(s, at + 1, node))
 		return false;
@@ -141,7 +141,7 @@ static bool walk_deep(const struct search *s, unsigned at, struct json_node *nod
 }
 
 /* false: the search is over. */
-static bool walk(const struct search *s, unsigned at, struct json_node *node)
+static bool walk(const struct json_path_search *s, unsigned at, struct json_node *node)
 {
 	if (!allowance_spend(16))
 		return false;
@@ -169,7 +169,7 @@ static bool walk(const struct search *s, unsigned at, struct json_node *node)
 void json_path_find(const struct json_path *p, struct json_node *root,
 		    bool (*found)(void *ctx, struct json_node *node), void *ctx)
 {
-	struct search s = {.path = p, .steps = p->n, .found = found, .ctx = ctx};
+	struct json_path_search s = {.path = p, .steps = p->n, .found = found, .ctx = ctx};
 
 	walk(&s, 0, root);
 }
@@ -183,7 +183,7 @@ static bool keep_first(void *ctx, struct json_node *node)
 struct json_node *json_path_first(const struct json_path *p, unsigned steps, struct json_node *root)
 {
 	struct json_node *first = NULL;
-	struct search s = {.path = p, .steps = steps, .found = keep_first, .ctx = &first};
+	struct json_path_search s = {.path = p, .steps = steps, .found = keep_first, .ctx = &first};
 
 	walk(&s, 0, root);
 	return first;

@@ -74,19 +74,19 @@ struct json_node *json_tree_node(struct json_tree *t, enum json_kind kind, struc
 
 /* --- reading --- */
 
-struct reader {
+struct json_tree_reader {
 	struct json_tree *t;
 	const uint8_t *p, *end;
 	unsigned depth;
 };
 
-static void skip_blanks(struct reader *r)
+static void skip_blanks(struct json_tree_reader *r)
 {
 	while (r->p < r->end && (*r->p == ' ' || *r->p == '\t' || *r->p == '\n' || *r->p == '\r'))
 		r->p++;
 }
 
-static bool take(struct reader *r, char c)
+static bool take(struct json_tree_reader *r, char c)
 {
 	skip_blanks(r);
 	if (r->p == r->end || *r->p != (uint8_t)c)
@@ -96,7 +96,7 @@ static bool take(struct reader *r, char c)
 }
 
 /* The string that begins here, with its quotes; an empty slice: it is not valid. */
-static struct slice string(struct reader *r)
+static struct slice string(struct json_tree_reader *r)
 {
 	const uint8_t *begin = r->p;
 
@@ -112,7 +112,7 @@ static struct slice string(struct reader *r)
 	return slice_of(begin, 0);
 }
 
-static size_t digits(struct reader *r)
+static size_t digits(struct json_tree_reader *r)
 {
 	const uint8_t *begin = r->p;
 
@@ -121,7 +121,7 @@ static size_t digits(struct reader *r)
 	return (size_t)(r->p - begin);
 }
 
-static bool number(struct reader *r)
+static bool number(struct json_tree_reader *r)
 {
 	r->p += *r->p == '-';
 	bool zero = r->p < r->end && *r->p == '0';
@@ -140,7 +140,7 @@ static bool number(struct reader *r)
 	return true;
 }
 
-static struct json_node *scalar(struct reader *r)
+static struct json_node *scalar(struct json_tree_reader *r)
 {
 	static const struct {
 		const char *word;
@@ -165,9 +165,9 @@ static struct json_node *scalar(struct reader *r)
 	return json_tree_node(r->t, JSON_NODE_NUMBER, slice_of(begin, (size_t)(r->p - begin)));
 }
 
-static struct json_node *any(struct reader *r);
+static struct json_node *any(struct json_tree_reader *r);
 
-static bool members(struct reader *r, struct json_node *parent, char end)
+static bool members(struct json_tree_reader *r, struct json_node *parent, char end)
 {
 	if (take(r, end))
 		return true;
@@ -188,7 +188,7 @@ static bool members(struct reader *r, struct json_node *parent, char end)
 	return take(r, end);
 }
 
-static struct json_node *any(struct reader *r)
+static struct json_node *any(struct json_tree_reader *r)
 {
 	skip_blanks(r);
 	if (r->p == r->end || r->depth == JSON_TREE_DEPTH_MAX)
@@ -209,7 +209,7 @@ static struct json_node *any(struct reader *r)
 
 struct json_node *json_tree_read(struct json_tree *t, struct slice text)
 {
-	struct reader r = {.t = t, .p = text.p, .end = text.n ? text.p + text.n : text.p};
+	struct json_tree_reader r = {.t = t, .p = text.p, .end = text.n ? text.p + text.n : text.p};
 	struct json_node *node = any(&r);
 
 	skip_blanks(&r);

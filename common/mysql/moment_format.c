@@ -136,7 +136,7 @@ bool moment_format(const struct moment *m, struct slice format, struct buf *b)
 
 /* --- reading --- */
 
-struct parse {
+struct format_parser {
 	const uint8_t *p, *end;
 	struct moment m;
 	int year_day, weekday, week, week_year; /* -1: not told */
@@ -144,7 +144,7 @@ struct parse {
 	bool twelve, afternoon;			/* a clock with AM and PM */
 };
 
-static bool number(struct parse *s, int digits, int most, int *ret)
+static bool number(struct format_parser *s, int digits, int most, int *ret)
 {
 	int v = 0, n = 0;
 
@@ -155,7 +155,7 @@ static bool number(struct parse *s, int digits, int most, int *ret)
 }
 
 /* A word that is a name's first `length` letters, or all of them, or begins only this name. */
-static bool name(struct parse *s, const char *const *names, int n, size_t length, int *ret)
+static bool name(struct format_parser *s, const char *const *names, int n, size_t length, int *ret)
 {
 	size_t word = 0;
 	int begun = 0;
@@ -175,13 +175,13 @@ static bool name(struct parse *s, const char *const *names, int n, size_t length
 	return begun == 1;
 }
 
-static void skip_blanks(struct parse *s)
+static void skip_blanks(struct format_parser *s)
 {
 	while (s->p < s->end && isspace(*s->p))
 		s->p++;
 }
 
-static bool year(struct parse *s, int digits, int *ret)
+static bool year(struct format_parser *s, int digits, int *ret)
 {
 	const uint8_t *begin = s->p;
 
@@ -192,7 +192,7 @@ static bool year(struct parse *s, int digits, int *ret)
 	return true;
 }
 
-static bool half_of_day(struct parse *s)
+static bool half_of_day(struct format_parser *s)
 {
 	if (s->end - s->p < 2 || (s->p[1] | 0x20) != 'm' ||
 	    ((s->p[0] | 0x20) != 'a' && (s->p[0] | 0x20) != 'p'))
@@ -202,7 +202,7 @@ static bool half_of_day(struct parse *s)
 	return s->twelve;
 }
 
-static bool fraction(struct parse *s)
+static bool fraction(struct format_parser *s)
 {
 	const uint8_t *begin = s->p;
 
@@ -214,9 +214,9 @@ static bool fraction(struct parse *s)
 	return true;
 }
 
-static bool clock_part(struct parse *s, char part);
+static bool clock_part(struct format_parser *s, char part);
 
-static bool clock_parts(struct parse *s, const char *parts)
+static bool clock_parts(struct format_parser *s, const char *parts)
 {
 	for (; *parts; parts++) {
 		if (s->p == s->end)
@@ -229,7 +229,7 @@ static bool clock_parts(struct parse *s, const char *parts)
 	return true;
 }
 
-static bool clock_part(struct parse *s, char part)
+static bool clock_part(struct format_parser *s, char part)
 {
 	s->m.time = true;
 	switch (part) {
@@ -257,7 +257,7 @@ static bool clock_part(struct parse *s, char part)
 	}
 }
 
-static bool date_part(struct parse *s, char part)
+static bool date_part(struct format_parser *s, char part)
 {
 	s->m.date = true;
 	switch (part) {
@@ -297,7 +297,7 @@ static bool date_part(struct parse *s, char part)
 }
 
 /* %. %@ %# skip signs, letters and digits. */
-static void skip_kind(struct parse *s, char kind)
+static void skip_kind(struct format_parser *s, char kind)
 {
 	while (s->p < s->end && (kind == '.'   ? ispunct(*s->p)
 				 : kind == '@' ? isalpha(*s->p)
@@ -306,7 +306,7 @@ static void skip_kind(struct parse *s, char kind)
 }
 
 /* Puts together what was told of the day in other ways than by its number. */
-static bool settle(struct parse *s)
+static bool settle(struct format_parser *s)
 {
 	struct moment first = {.date = true, .month = 1, .day = 1};
 
@@ -335,12 +335,12 @@ static bool settle(struct parse *s)
 
 bool moment_scan(struct slice text, struct slice format, struct moment *ret)
 {
-	struct parse s = {.p = text.p,
-			  .end = text.n ? text.p + text.n : text.p,
-			  .year_day = -1,
-			  .weekday = -1,
-			  .week = -1,
-			  .week_year = -1};
+	struct format_parser s = {.p = text.p,
+				  .end = text.n ? text.p + text.n : text.p,
+				  .year_day = -1,
+				  .weekday = -1,
+				  .week = -1,
+				  .week_year = -1};
 	bool ended = false;
 
 	for (size_t i = 0; i < format.n; i++) {

@@ -7,24 +7,24 @@
 #include <math.h>
 #include <string.h>
 
-struct reader {
+struct moment_reader {
 	const uint8_t *p, *end;
 	unsigned rules;
 	bool rounds_up; /* the fraction needs one more microsecond */
 };
 
-static bool at_digit(const struct reader *r)
+static bool at_digit(const struct moment_reader *r)
 {
 	return r->p < r->end && isdigit(*r->p);
 }
 
-static void skip_blanks(struct reader *r)
+static void skip_blanks(struct moment_reader *r)
 {
 	while (r->p < r->end && isspace(*r->p))
 		r->p++;
 }
 
-static size_t digits_ahead(const struct reader *r)
+static size_t digits_ahead(const struct moment_reader *r)
 {
 	size_t n = 0;
 
@@ -34,7 +34,7 @@ static size_t digits_ahead(const struct reader *r)
 }
 
 /* Up to `most` digits; without any, 0 and *ret_n 0. */
-static int take(struct reader *r, int most, int *ret_n)
+static int take(struct moment_reader *r, int most, int *ret_n)
 {
 	int v = 0, n = 0;
 
@@ -46,12 +46,12 @@ static int take(struct reader *r, int most, int *ret_n)
 }
 
 /* A part between separators, which usually has so many digits. */
-static int take_part(struct reader *r, int digits)
+static int take_part(struct moment_reader *r, int digits)
 {
 	return take(r, r->rules & MOMENT_REVISED ? 9 : digits, NULL);
 }
 
-static void take_fraction(struct reader *r, struct moment *m)
+static void take_fraction(struct moment_reader *r, struct moment *m)
 {
 	if (r->p == r->end || *r->p != '.')
 		return;
@@ -63,7 +63,7 @@ static void take_fraction(struct reader *r, struct moment *m)
 }
 
 /* Rounds a valid value. No second is added to the last date, or to one that does not exist. */
-static bool finish(const struct reader *r, struct moment m, struct moment *ret)
+static bool finish(const struct moment_reader *r, struct moment m, struct moment *ret)
 {
 	if (r->rounds_up && m.micro < MOMENT_SECOND_US - 1) {
 		m.micro++;
@@ -90,7 +90,7 @@ static bool is_sound(const struct moment *m)
 }
 
 /* 20240105, 240105101112, 20240105T101112.5 */
-static bool read_compact(struct reader *r, size_t digits, struct moment *m)
+static bool read_compact(struct moment_reader *r, size_t digits, struct moment *m)
 {
 	int n, year_digits = digits == 8 || digits >= 14 ? 4 : 2;
 
@@ -115,7 +115,7 @@ static bool read_compact(struct reader *r, size_t digits, struct moment *m)
 	return is_sound(m);
 }
 
-static bool skip_separator(struct reader *r)
+static bool skip_separator(struct moment_reader *r)
 {
 	const uint8_t *begin = r->p;
 
@@ -125,7 +125,7 @@ static bool skip_separator(struct reader *r)
 }
 
 /* The clock behind a date: "10", "10:11", "10:11:12.5". */
-static void read_clock(struct reader *r, struct moment *m)
+static void read_clock(struct moment_reader *r, struct moment *m)
 {
 	int *const parts[] = {&m->hour, &m->minute, &m->second};
 
@@ -140,7 +140,7 @@ static void read_clock(struct reader *r, struct moment *m)
 
 static bool read_local(struct slice text, unsigned rules, struct moment *ret)
 {
-	struct reader r = {text.p, text.n ? text.p + text.n : text.p, rules, false};
+	struct moment_reader r = {text.p, text.n ? text.p + text.n : text.p, rules, false};
 	struct moment m = {.date = true};
 	bool revised = rules & MOMENT_REVISED;
 	int year_digits;
@@ -200,7 +200,7 @@ static bool read_date(struct slice text, unsigned rules, struct moment *ret)
 
 	if (local.n == text.n)
 		return read_local(text, rules, ret);
-	struct reader r = {.p = local.p + local.n + 1, .end = text.p + text.n};
+	struct moment_reader r = {.p = local.p + local.n + 1, .end = text.p + text.n};
 	int hours = take(&r, 2, NULL);
 	r.p++;
 	int minutes = take(&r, 2, NULL), east = hours * 60 + minutes;
@@ -224,7 +224,7 @@ bool moment_read_bound(struct slice text, struct moment *ret)
 }
 
 /* Skips the digits and separators of a date. Returns how many of its six parts it has. */
-static int skip_parts(struct reader *r)
+static int skip_parts(struct moment_reader *r)
 {
 	size_t first = digits_ahead(r);
 	int parts = 0;
@@ -232,7 +232,7 @@ static int skip_parts(struct reader *r)
 	while (at_digit(r)) {
 		r->p += digits_ahead(r);
 		parts += first > 8 ? 6 : first > 4 ? 3 : 1;
-		struct reader next = *r;
+		struct moment_reader next = *r;
 		if (parts == 3 && next.p < next.end && *next.p == 'T')
 			next.p++;
 		else if (!skip_separator(&next) && parts == 3)
@@ -244,7 +244,7 @@ static int skip_parts(struct reader *r)
 	return parts;
 }
 
-static bool has_nonzero_digit(struct reader r)
+static bool has_nonzero_digit(struct moment_reader r)
 {
 	while (r.p < r.end && (*r.p < '1' || *r.p > '9'))
 		r.p++;
@@ -254,7 +254,7 @@ static bool has_nonzero_digit(struct reader r)
 enum moment_suffix moment_suffix_of(struct slice text)
 {
 	struct slice local = moment_without_offset(text);
-	struct reader r = {.p = local.p, .end = local.n ? local.p + local.n : local.p};
+	struct moment_reader r = {.p = local.p, .end = local.n ? local.p + local.n : local.p};
 
 	skip_blanks(&r);
 	int parts = skip_parts(&r);
@@ -318,7 +318,7 @@ static bool finish_time(struct moment *m, int64_t hours, struct moment *ret)
 	return true;
 }
 
-static int64_t take_long(struct reader *r)
+static int64_t take_long(struct moment_reader *r)
 {
 	int64_t v = 0;
 
@@ -327,13 +327,13 @@ static int64_t take_long(struct reader *r)
 	return v;
 }
 
-static bool at_colon(const struct reader *r)
+static bool at_colon(const struct moment_reader *r)
 {
 	return r->end - r->p > 1 && *r->p == ':' && isdigit(r->p[1]);
 }
 
 /* Does it begin like "2024-02-30 10"? */
-static bool at_date_and_time(struct reader r)
+static bool at_date_and_time(struct moment_reader r)
 {
 	for (int i = 0; i < 2; i++) {
 		take_long(&r);
@@ -346,7 +346,7 @@ static bool at_date_and_time(struct reader r)
 
 static bool read_time(struct slice text, unsigned rules, struct moment *ret)
 {
-	struct reader r = {text.p, text.n ? text.p + text.n : text.p, rules, false};
+	struct moment_reader r = {text.p, text.n ? text.p + text.n : text.p, rules, false};
 	struct moment m = {.date = false}, full;
 
 	skip_blanks(&r);
@@ -392,7 +392,7 @@ static bool read_time(struct slice text, unsigned rules, struct moment *ret)
 
 bool moment_time_has_suffix(struct slice text)
 {
-	struct reader r = {.p = text.p, .end = text.n ? text.p + text.n : text.p};
+	struct moment_reader r = {.p = text.p, .end = text.n ? text.p + text.n : text.p};
 	struct moment m;
 
 	if (read_time(text, MOMENT_REVISED, &m) && m.date)
@@ -450,7 +450,7 @@ bool moment_time_of_number(int64_t number, struct moment *ret)
 static bool read_number(struct slice text, unsigned rules, struct moment *ret)
 {
 	bool negative = slice_take(&text, "-");
-	struct reader r = {text.p, text.p + text.n, rules, false};
+	struct moment_reader r = {text.p, text.p + text.n, rules, false};
 	const int64_t too_long = 8399999; /* for a time, and it is no date either */
 	int64_t whole = digits_ahead(&r) > 18 ? too_long : number_read_int(text);
 	bool time = rules & MOMENT_TIME && whole < 10000000000;

@@ -4,17 +4,17 @@
 
 #include <stdlib.h>
 
-struct reader {
+struct type_reader {
 	const uint8_t *p, *end;
 	uint8_t *room; /* for what is unquoted */
 };
 
-struct name {
+struct stored_type_name {
 	const char *text;
 	enum my_base base;
 };
 
-static const struct name names[] = {
+static const struct stored_type_name names[] = {
 	{"int", MY_INT},
 	{"bigint", MY_BIGINT},
 	{"varchar", MY_VARCHAR},
@@ -54,7 +54,7 @@ static const struct name names[] = {
 	{"geometrycollection", MY_GEOMETRY},
 };
 
-static struct slice word(struct reader *r)
+static struct slice word(struct type_reader *r)
 {
 	while (r->p < r->end && *r->p == ' ')
 		r->p++;
@@ -64,7 +64,7 @@ static struct slice word(struct reader *r)
 	return slice_of(from, (size_t)(r->p - from));
 }
 
-static uint32_t number(struct reader *r)
+static uint32_t number(struct type_reader *r)
 {
 	uint64_t v = 0;
 
@@ -73,7 +73,7 @@ static uint32_t number(struct reader *r)
 	return v < UINT32_MAX ? (uint32_t)v : UINT32_MAX;
 }
 
-static bool symbol(struct reader *r, char c)
+static bool symbol(struct type_reader *r, char c)
 {
 	bool here = r->p < r->end && *r->p == c;
 
@@ -82,7 +82,7 @@ static bool symbol(struct reader *r, char c)
 }
 
 /* 'it''s' */
-static struct slice quoted(struct reader *r)
+static struct slice quoted(struct type_reader *r)
 {
 	uint8_t *from = r->room;
 
@@ -97,7 +97,7 @@ static struct slice quoted(struct reader *r)
 }
 
 /* (10,2) or ('a','b') */
-static void lengths(struct reader *r, struct stored_column *c)
+static void lengths(struct type_reader *r, struct stored_column *c)
 {
 	struct my_type *t = &c->type;
 
@@ -120,7 +120,7 @@ static void lengths(struct reader *r, struct stored_column *c)
 	symbol(r, ')');
 }
 
-static bool options(struct reader *r, struct stored_column *c)
+static bool options(struct type_reader *r, struct stored_column *c)
 {
 	for (struct slice w = word(r); w.n > 0; w = word(r)) {
 		if (slice_is(w, "unsigned"))
@@ -168,7 +168,7 @@ struct stored_column *stored_column_new(struct slice text)
 	struct stored_column *c = calloc(1, sizeof *c + values_max * sizeof c->values[0] + text.n);
 	if (!c)
 		return NULL;
-	struct reader r = {text.p, text.p + text.n, (uint8_t *)&c->values[values_max]};
+	struct type_reader r = {text.p, text.p + text.n, (uint8_t *)&c->values[values_max]};
 	struct slice w = word(&r);
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (slice_is(w, names[i].text))

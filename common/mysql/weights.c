@@ -31,7 +31,7 @@ struct exception {
 	uint16_t n, expansion, last;	 /* as in a range, but of `more_expansions` */
 };
 
-struct level {
+struct weight_level {
 	const struct range *ranges; /* NULL: the weight is the code point */
 	size_t n;
 	const uint16_t *expansions;
@@ -43,7 +43,7 @@ struct level {
 struct rule {
 	const char *clauses[2];
 	unsigned levels_n;
-	struct level levels[LEVELS_MAX];
+	struct weight_level levels[LEVELS_MAX];
 	bool splits_case;
 };
 
@@ -120,14 +120,14 @@ enum weights weights_named(const char *name)
 
 /* Yields the weights of a string at one level. */
 struct scanner {
-	const struct level *level;
+	const struct weight_level *level;
 	struct slice text;
 	const uint16_t *expansion;
 	uint32_t last;
 	unsigned left; /* weights of the current character */
 };
 
-static bool may_be_excepted(const struct level *l, uint32_t c)
+static bool may_be_excepted(const struct weight_level *l, uint32_t c)
 {
 	return l->exceptions && (c >= 0x80 || l->excepted[c / 64] >> c % 64 & 1);
 }
@@ -204,7 +204,7 @@ static uint32_t next(struct scanner *s)
 }
 
 /* What follows the end of a string. */
-static uint32_t padding(enum weights w, const struct level *level)
+static uint32_t padding(enum weights w, const struct weight_level *level)
 {
 	struct scanner space = {.level = level, .last = END};
 
@@ -251,7 +251,8 @@ int weights_compare(enum weights w, struct slice a, struct slice b)
 		order = compare_ascii(rule, *a.p, *b.p);
 	if (!a.n && !b.n)
 		return 0;
-	for (const struct level *l = rule->levels; !order && l < rule->levels + rule->levels_n; l++)
+	for (const struct weight_level *l = rule->levels;
+	     !order && l < rule->levels + rule->levels_n; l++)
 		order = compare((struct scanner){.level = l, .text = a},
 				(struct scanner){.level = l, .text = b}, padding(w, l));
 	return order;
@@ -278,7 +279,7 @@ bool weights_match(enum weights w, uint32_t a, uint32_t b)
 
 struct slice weights_stable_prefix(enum weights w, struct slice prefix)
 {
-	const struct level *l = rule_of(w)->levels;
+	const struct weight_level *l = rule_of(w)->levels;
 	uint32_t c, after;
 	size_t at = 0;
 
@@ -347,7 +348,7 @@ bool weights_begin_with(enum weights w, struct slice text, struct slice prefix)
 {
 	const struct rule *rule = rule_of(w);
 
-	for (const struct level *l = rule->levels; l < rule->levels + rule->levels_n; l++) {
+	for (const struct weight_level *l = rule->levels; l < rule->levels + rule->levels_n; l++) {
 		struct scanner a = {.level = l, .text = text}, b = {.level = l, .text = prefix};
 		for (uint32_t weight; (weight = next(&b)) != END;)
 			if (next(&a) != weight)

@@ -323,13 +323,13 @@ void zone_write(const struct zone *z, struct buf *out)
 			   z->transitions[i].offset);
 }
 
-struct numbers {
+struct zone_parser {
 	struct slice text;
 	size_t at;
 	bool bad;
 };
 
-static int64_t next_number(struct numbers *r, int64_t least, int64_t most)
+static int64_t next_number(struct zone_parser *r, int64_t least, int64_t most)
 {
 	bool minus = r->at < r->text.n && r->text.p[r->at] == '-';
 	size_t from = r->at += minus;
@@ -343,12 +343,12 @@ static int64_t next_number(struct numbers *r, int64_t least, int64_t most)
 	return r->bad ? 0 : v;
 }
 
-static int32_t next_offset(struct numbers *r)
+static int32_t next_offset(struct zone_parser *r)
 {
 	return (int32_t)next_number(r, -OFFSET_MAX, OFFSET_MAX);
 }
 
-static bool next_switch(struct numbers *r, struct switch_day *ret)
+static bool next_switch(struct zone_parser *r, struct switch_day *ret)
 {
 	ret->month = (int)next_number(r, 0, 12);
 	ret->week = (int)next_number(r, 0, 5);
@@ -359,7 +359,7 @@ static bool next_switch(struct numbers *r, struct switch_day *ret)
 
 struct zone *zone_read(struct slice rules)
 {
-	struct numbers r = {.text = rules};
+	struct zone_parser r = {.text = rules};
 	size_t n = 1;
 	int64_t utc = 0;
 

@@ -15,13 +15,13 @@ static void send_ask(struct rpc_conn *c, uint64_t id, enum rpc_call_wish wish)
 		     c->link->queue_bytes_max);
 }
 
-struct pending *conn_ask(struct rpc_conn *c, struct pending *due, uint64_t now_us,
-			 uint64_t *next_us)
+struct rpc_pending *conn_ask(struct rpc_conn *c, struct rpc_pending *due, uint64_t now_us,
+			     uint64_t *next_us)
 {
-	struct pending *late = NULL;
+	struct rpc_pending *late = NULL;
 
 	while (due) {
-		struct pending *p = due;
+		struct rpc_pending *p = due;
 		due = p->next;
 		bool may_go_on = !p->asked && p->working_us > now_us && c->link &&
 				 atomic_load(&c->state) == CONN_UP;
@@ -39,9 +39,9 @@ struct pending *conn_ask(struct rpc_conn *c, struct pending *due, uint64_t now_u
 	return late;
 }
 
-struct pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f)
+struct rpc_pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f)
 {
-	struct pending *p = pending_take(&c->table, f->id & ~RPC_ASKS);
+	struct rpc_pending *p = pending_take(&c->table, f->id & ~RPC_ASKS);
 	uint64_t now_us = clock_mono_us();
 
 	if (!p)
@@ -76,7 +76,7 @@ bool rpc_give_up(struct rpc_conn *c, rpc_done *done, const void *ctx)
 	struct link *l = NULL;
 
 	pthread_mutex_lock(&c->lock);
-	const struct pending *p = pending_find(&c->table, done, ctx);
+	const struct rpc_pending *p = pending_find(&c->table, done, ctx);
 	if (p && c->link && atomic_load(&c->state) == CONN_UP) {
 		l = link_ref(c->link);
 		send_ask(c, p->id, RPC_CALL_END);

@@ -28,10 +28,10 @@ static void conn_unref(struct rpc_conn *c)
 }
 
 /* Ends a list of requests that are no longer in the table. The lock must not be held. */
-static void finish_all(struct rpc_conn *c, struct pending *list, int status, const char *text)
+static void finish_all(struct rpc_conn *c, struct rpc_pending *list, int status, const char *text)
 {
 	while (list) {
-		struct pending *p = list;
+		struct rpc_pending *p = list;
 		list = p->next;
 		p->done(p->ctx, status, slice_str(text));
 		blob_unref(p->body);
@@ -42,13 +42,13 @@ static void finish_all(struct rpc_conn *c, struct pending *list, int status, con
 
 /* The lock must be held in all functions from here until stated otherwise. */
 
-static struct pending *take_waiting(struct rpc_conn *c, uint64_t now_us, uint64_t *ret_next_us)
+static struct rpc_pending *take_waiting(struct rpc_conn *c, uint64_t now_us, uint64_t *ret_next_us)
 {
-	struct pending *due = NULL, **due_end = &due;
+	struct rpc_pending *due = NULL, **due_end = &due;
 	uint64_t next_us = UINT64_MAX;
 
-	for (struct pending **at = &c->waiting; *at;) {
-		struct pending *p = *at;
+	for (struct rpc_pending **at = &c->waiting; *at;) {
+		struct rpc_pending *p = *at;
 		if (p->due_us > now_us) {
 			next_us = p->due_us < next_us ? p->due_us : next_us;
 			at = &p->next;
@@ -125,8 +125,8 @@ static void deadline(void *ctx)
 
 	pthread_mutex_lock(&c->lock);
 	uint64_t now_us = clock_mono_us();
-	struct pending *sent = pending_take_due(&c->table, now_us, &next_us);
-	struct pending *unsent = take_waiting(c, now_us, &next_waiting_us);
+	struct rpc_pending *sent = pending_take_due(&c->table, now_us, &next_us);
+	struct rpc_pending *unsent = take_waiting(c, now_us, &next_waiting_us);
 	struct link *l = c->link ? link_ref(c->link) : NULL;
 	sent = conn_ask(c, sent, now_us, &next_us);
 	if (next_waiting_us < next_us)
@@ -146,16 +146,16 @@ static void deadline(void *ctx)
 
 /* Sends the requests that waited for the connection; returns those for which there was no room. The
  * lock must be held. */
-static struct pending *send_waiting(struct rpc_conn *c)
+static struct rpc_pending *send_waiting(struct rpc_conn *c)
 {
-	struct pending *list = c->waiting, *refused = NULL;
+	struct rpc_pending *list = c->waiting, *refused = NULL;
 	uint64_t now_us = clock_mono_us();
 
 	c->waiting = NULL;
 	c->waiting_end = &c->waiting;
 	c->waiting_n = c->waiting_bytes = 0;
 	while (list) {
-		struct pending *p = list;
+		struct rpc_pending *p = list;
 		list = p->next;
 		uint64_t left_ms = p->due_us > now_us ? (p->due_us - now_us) / 1000 : 0;
 		struct rpc_head head = rpc_request_head(p->id, p->method, (uint32_t)left_ms);
@@ -179,7 +179,7 @@ static struct pending *send_waiting(struct rpc_conn *c)
 static void on_opened(void *ctx, struct link *l)
 {
 	struct rpc_conn *c = ctx;
-	struct pending *refused = NULL;
+	struct rpc_pending *refused = NULL;
 
 	pthread_mutex_lock(&c->lock);
 	bool go_on = atomic_load(&c->state) == CONN_DIALING;
@@ -215,12 +215,12 @@ static void on_reply(struct rpc_conn *c, struct slice frame)
 	}
 	pthread_mutex_lock(&c->lock);
 	if (f.id & RPC_ASKS) {
-		struct pending *late = conn_told(c, &f);
+		struct rpc_pending *late = conn_told(c, &f);
 		pthread_mutex_unlock(&c->lock);
 		finish_all(c, late, ERR_TIMEOUT, "no response in time");
 		return;
 	}
-	struct pending *p = pending_take(&c->table, f.id);
+	struct rpc_pending *p = pending_take(&c->table, f.id);
 	rpc_done *done = p ? p->done : NULL;
 	void *ctx = p ? p->ctx : NULL;
 	if (p)
@@ -258,8 +258,8 @@ static void on_closed(void *ctx, struct link *l, const struct err *why)
 
 	pthread_mutex_lock(&c->lock);
 	bool was_up = c->opened_us >= c->dialed_us && atomic_load(&c->state) != CONN_DIALING;
-	struct pending *sent = pending_take_due(&c->table, UINT64_MAX, &never);
-	struct pending *unsent = take_waiting(c, UINT64_MAX, &never);
+	struct rpc_pending *sent = pending_take_due(&c->table, UINT64_MAX, &never);
+	struct rpc_pending *unsent = take_waiting(c, UINT64_MAX, &never);
 	bool tell = was_up || !c->said_down;
 	c->said_down = true;
 	c->why = *why;
@@ -341,7 +341,7 @@ void rpc_conn_stop(struct rpc_conn *c)
 
 	pthread_mutex_lock(&c->lock);
 	atomic_store(&c->state, CONN_STOPPED);
-	struct pending *unsent = take_waiting(c, UINT64_MAX, &never);
+	struct rpc_pending *unsent = take_waiting(c, UINT64_MAX, &never);
 	if (c->link)
 		l = link_ref(c->link);
 	pthread_mutex_unlock(&c->lock);
@@ -363,8 +363,8 @@ void rpc_conn_expire(struct rpc_conn *c, rpc_done *done, const void *ctx, uint32
 	uint64_t due_us = clock_mono_us() + (uint64_t)left_ms * 1000;
 
 	pthread_mutex_lock(&c->lock);
-	struct pending *p = pending_find(&c->table, done, ctx);
-	for (struct pending *at = c->waiting; at && !p; at = at->next)
+	struct rpc_pending *p = pending_find(&c->table, done, ctx);
+	for (struct rpc_pending *at = c->waiting; at && !p; at = at->next)
 		p = at->done == done && at->ctx == ctx ? at : NULL;
 	if (p) {
 		p->working_us = p->due_us = due_us < p->due_us ? due_us : p->due_us;
@@ -426,8 +426,8 @@ void rpc_conn_nudge(struct rpc_conn *c)
 }
 
 /* Keeps a copy of the request until the link opens. The lock must be held. */
-static int wait_for_link(struct rpc_conn *c, struct pending *p, const struct slice *parts, size_t n,
-			 size_t size, struct err *e)
+static int wait_for_link(struct rpc_conn *c, struct rpc_pending *p, const struct slice *parts,
+			 size_t n, size_t size, struct err *e)
 {
 	if (c->waiting_n >= WAITING_MAX || c->waiting_bytes + size > WAITING_BYTES_MAX)
 		return err_set(e, ERR_BUSY, "%s: the connection's queue is full", c->address);
@@ -448,7 +448,7 @@ static int wait_for_link(struct rpc_conn *c, struct pending *p, const struct sli
 }
 
 /* Puts the request into the link's queue. The lock must be held. */
-static int send_now(struct rpc_conn *c, struct pending *p, const struct slice *parts, size_t n,
+static int send_now(struct rpc_conn *c, struct rpc_pending *p, const struct slice *parts, size_t n,
 		    struct blob *memory, uint32_t timeout_ms, struct err *e)
 {
 	struct rpc_head head = rpc_request_head(p->id, p->method, timeout_ms);
@@ -487,19 +487,19 @@ static int start(struct rpc_conn *c, unsigned method, const struct slice *parts,
 	if (timeout_ms == 0)
 		timeout_ms = TIMEOUT_MS;
 	pthread_mutex_lock(&c->lock);
-	struct pending *p = pending_alloc(&c->table);
+	struct rpc_pending *p = pending_alloc(&c->table);
 	if (!p) {
 		pthread_mutex_unlock(&c->lock);
 		return err_set(e, ERR_NOMEM, "no memory for a request");
 	}
 	uint64_t now_us = clock_mono_us();
-	*p = (struct pending){.id = ++c->next_id,
-			      .due_us = now_us + (uint64_t)timeout_ms * 1000,
-			      .working_us = now_us + (uint64_t)working_ms * 1000,
-			      .part_us = (uint64_t)timeout_ms * 1000,
-			      .done = done,
-			      .ctx = ctx,
-			      .method = (uint16_t)method};
+	*p = (struct rpc_pending){.id = ++c->next_id,
+				  .due_us = now_us + (uint64_t)timeout_ms * 1000,
+				  .working_us = now_us + (uint64_t)working_ms * 1000,
+				  .part_us = (uint64_t)timeout_ms * 1000,
+				  .done = done,
+				  .ctx = ctx,
+				  .method = (uint16_t)method};
 	uint64_t due_us = p->due_us;
 	switch (atomic_load(&c->state)) {
 	case CONN_UP:

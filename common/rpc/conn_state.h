@@ -17,8 +17,8 @@ enum conn_state {
 	CONN_STOPPED,
 };
 
-struct feed {
-	struct feed *next;
+struct rpc_feed {
+	struct rpc_feed *next;
 	char topic[RPC_TOPIC_MAX];
 	rpc_feed_item *item;
 	void *ctx;
@@ -44,7 +44,7 @@ struct rpc_conn {
 	struct link_identity peer;
 	struct err why; /* the last link's end or failed dial */
 	struct pending_table table;
-	struct pending *waiting, **waiting_end;
+	struct rpc_pending *waiting, **waiting_end;
 	size_t waiting_n, waiting_bytes;
 	uint64_t next_id;
 	struct hub_timer deadline, redial;
@@ -52,17 +52,17 @@ struct rpc_conn {
 	uint64_t dialed_us, opened_us;
 	uint64_t ping_answered_ms; /* only for the link's callbacks */
 	uint32_t backoff_ms;
-	struct feed *feeds;
+	struct rpc_feed *feeds;
 };
 
 /* ask.c. The lock is held. */
 /* Handles requests whose time is up. Those that may get more time are put back, and the other end
  * is asked about them. Returns the rest; *next_us is when the first of those put back is due. */
-struct pending *conn_ask(struct rpc_conn *c, struct pending *due, uint64_t now_us,
-			 uint64_t *next_us);
+struct rpc_pending *conn_ask(struct rpc_conn *c, struct rpc_pending *due, uint64_t now_us,
+			     uint64_t *next_us);
 /* Handles the answer to such a question. Returns the request, removed from the table, if it fails
  * because of the answer; otherwise NULL. */
-struct pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f);
+struct rpc_pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f);
 
 /* In a callback of the link, without the lock. */
 void conn_answer_ping(struct rpc_conn *c);

@@ -7,7 +7,7 @@
 void conn_free_feeds(struct rpc_conn *c)
 {
 	while (c->feeds) {
-		struct feed *f = c->feeds;
+		struct rpc_feed *f = c->feeds;
 		c->feeds = f->next;
 		free(f);
 	}
@@ -15,7 +15,7 @@ void conn_free_feeds(struct rpc_conn *c)
 
 void conn_renew_feeds(struct rpc_conn *c, struct link *l)
 {
-	for (struct feed *f = c->feeds; f; f = f->next) {
+	for (struct rpc_feed *f = c->feeds; f; f = f->next) {
 		struct rpc_head head = rpc_subscribe_head(f->topic);
 		link_enqueue(l, RPC_FRAME_SUBSCRIBE,
 			     &(struct link_body){slice_of(head.data, head.n), NULL, 0, NULL},
@@ -34,7 +34,7 @@ void conn_item(struct rpc_conn *c, struct slice frame)
 		return;
 	}
 	pthread_mutex_lock(&c->lock);
-	for (struct feed *feed = c->feeds; feed && !item; feed = feed->next) {
+	for (struct rpc_feed *feed = c->feeds; feed && !item; feed = feed->next) {
 		if (strcmp(feed->topic, f.topic) == 0) {
 			item = feed->item;
 			ctx = feed->ctx;
@@ -53,14 +53,14 @@ int rpc_subscribe(struct rpc_conn *c, const char *topic, rpc_feed_item *item, vo
 	if (!topic[0] || strlen(topic) >= RPC_TOPIC_MAX)
 		return err_set(e, ERR_INVALID, "a topic must have 1 to %d characters",
 			       RPC_TOPIC_MAX - 1);
-	struct feed *f = calloc(1, sizeof *f);
+	struct rpc_feed *f = calloc(1, sizeof *f);
 	if (!f)
 		return err_set(e, ERR_NOMEM, "no memory for a subscription");
 	snprintf(f->topic, sizeof f->topic, "%s", topic);
 	f->item = item;
 	f->ctx = ctx;
 	pthread_mutex_lock(&c->lock);
-	for (struct feed *old = c->feeds; old; old = old->next) {
+	for (struct rpc_feed *old = c->feeds; old; old = old->next) {
 		if (strcmp(old->topic, topic) == 0) {
 			pthread_mutex_unlock(&c->lock);
 			free(f);

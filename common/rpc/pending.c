@@ -15,16 +15,16 @@ void pending_done(struct pending_table *t)
 {
 	assert(t->n == 0);
 	while (t->spare) {
-		struct pending *p = t->spare;
+		struct rpc_pending *p = t->spare;
 		t->spare = p->next;
 		free(p);
 	}
 	free(t->buckets);
 }
 
-struct pending *pending_alloc(struct pending_table *t)
+struct rpc_pending *pending_alloc(struct pending_table *t)
 {
-	struct pending *p = t->spare;
+	struct rpc_pending *p = t->spare;
 
 	if (!p)
 		return malloc(sizeof *p);
@@ -33,7 +33,7 @@ struct pending *pending_alloc(struct pending_table *t)
 	return p;
 }
 
-void pending_release(struct pending_table *t, struct pending *p)
+void pending_release(struct pending_table *t, struct rpc_pending *p)
 {
 	if (t->spare_n >= SPARE_MAX) {
 		free(p);
@@ -47,13 +47,13 @@ void pending_release(struct pending_table *t, struct pending *p)
 static bool grow(struct pending_table *t)
 {
 	size_t n = t->buckets_n ? t->buckets_n * 2 : BUCKETS_START;
-	struct pending **buckets = calloc(n, sizeof(struct pending *));
+	struct rpc_pending **buckets = calloc(n, sizeof(struct rpc_pending *));
 
 	if (!buckets)
 		return t->buckets_n > 0;
 	for (size_t i = 0; i < t->buckets_n; i++) {
 		while (t->buckets[i]) {
-			struct pending *p = t->buckets[i];
+			struct rpc_pending *p = t->buckets[i];
 			t->buckets[i] = p->next;
 			p->next = buckets[p->id & (n - 1)];
 			buckets[p->id & (n - 1)] = p;
@@ -65,26 +65,26 @@ static bool grow(struct pending_table *t)
 	return true;
 }
 
-bool pending_put(struct pending_table *t, struct pending *p)
+bool pending_put(struct pending_table *t, struct rpc_pending *p)
 {
 	if (t->n >= PENDING_MAX || (t->n >= t->buckets_n && !grow(t)))
 		return false;
 	/* Ids are consecutive, so their low bits are distributed well. */
-	struct pending **at = &t->buckets[p->id & (t->buckets_n - 1)];
+	struct rpc_pending **at = &t->buckets[p->id & (t->buckets_n - 1)];
 	p->next = *at;
 	*at = p;
 	t->n++;
 	return true;
 }
 
-struct pending *pending_take(struct pending_table *t, uint64_t id)
+struct rpc_pending *pending_take(struct pending_table *t, uint64_t id)
 {
 	if (t->buckets_n == 0)
 		return NULL;
-	struct pending **at = &t->buckets[id & (t->buckets_n - 1)];
+	struct rpc_pending **at = &t->buckets[id & (t->buckets_n - 1)];
 	while (*at && (*at)->id != id)
 		at = &(*at)->next;
-	struct pending *p = *at;
+	struct rpc_pending *p = *at;
 	if (p) {
 		*at = p->next;
 		t->n--;
@@ -92,10 +92,10 @@ struct pending *pending_take(struct pending_table *t, uint64_t id)
 	return p;
 }
 
-struct pending *pending_find(const struct pending_table *t, rpc_done *done, const void *ctx)
+struct rpc_pending *pending_find(const struct pending_table *t, rpc_done *done, const void *ctx)
 {
 	for (size_t i = 0; i < t->buckets_n; i++) {
-		struct pending *p = t->buckets[i];
+		struct rpc_pending *p = t->buckets[i];
 		while (p && (p->done != done || p->ctx != ctx))
 			p = p->next;
 		if (p)
@@ -104,14 +104,15 @@ struct pending *pending_find(const struct pending_table *t, rpc_done *done, cons
 	return NULL;
 }
 
-struct pending *pending_take_due(struct pending_table *t, uint64_t now_us, uint64_t *ret_next_us)
+struct rpc_pending *pending_take_due(struct pending_table *t, uint64_t now_us,
+				     uint64_t *ret_next_us)
 {
-	struct pending *due = NULL;
+	struct rpc_pending *due = NULL;
 	uint64_t next_us = UINT64_MAX;
 
 	for (size_t i = 0; i < t->buckets_n; i++) {
-		for (struct pending **at = &t->buckets[i]; *at;) {
-			struct pending *p = *at;
+		for (struct rpc_pending **at = &t->buckets[i]; *at;) {
+			struct rpc_pending *p = *at;
 			if (p->due_us <= now_us) {
 				*at = p->next;
 				p->next = due;

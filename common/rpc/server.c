@@ -18,7 +18,7 @@
 #define PINGS_UNANSWERED_MAX 8
 
 /* A link to a caller. The link and each open call hold a reference. */
-struct session {
+struct rpc_session {
 	struct rpc_server *server; /* only while the link is open */
 	struct link *link;
 	struct presence *presence;
@@ -29,8 +29,8 @@ struct session {
 	uint64_t _Atomic calls_bytes;
 	pthread_mutex_t open_lock; /* guards the open calls' list */
 	struct rpc_call *open;
-	bool requests;		     /* the current read contained requests */
-	struct session *prev, *next; /* guarded by server.lock, like the topics */
+	bool requests;			 /* the current read contained requests */
+	struct rpc_session *prev, *next; /* guarded by server.lock, like the topics */
 	unsigned topics_n;
 	struct {
 		char name[RPC_TOPIC_MAX];
@@ -47,13 +47,13 @@ struct rpc_server {
 	pthread_mutex_t lock;
 	rpc_guard *guard;
 	pthread_cond_t changed;
-	struct session *sessions;
+	struct rpc_session *sessions;
 	atomic_uint subscriptions;
 	struct hub_timer ping;
 };
 
 struct rpc_call {
-	struct session *session;
+	struct rpc_session *session;
 	struct rpc_call *prev, *next; /* of the session's open ones */
 	atomic_bool ended;	      /* the answer is no longer needed */
 	atomic_bool works;	      /* the call is being executed */
@@ -65,7 +65,7 @@ struct rpc_call {
 	uint8_t small[];
 };
 
-static void session_unref(struct session *s)
+static void session_unref(struct rpc_session *s)
 {
 	if (atomic_fetch_sub_explicit(&s->refs, 1, memory_order_acq_rel) != 1)
 		return;
@@ -75,7 +75,7 @@ static void session_unref(struct session *s)
 	free(s);
 }
 
-static void add_open(struct session *s, struct rpc_call *c)
+static void add_open(struct rpc_session *s, struct rpc_call *c)
 {
 	pthread_mutex_lock(&s->open_lock);
 	c->prev = NULL;
@@ -86,7 +86,7 @@ static void add_open(struct session *s, struct rpc_call *c)
 	pthread_mutex_unlock(&s->open_lock);
 }
 
-static void remove_open(struct session *s, struct rpc_call *c)
+static void remove_open(struct rpc_session *s, struct rpc_call *c)
 {
 	pthread_mutex_lock(&s->open_lock);
 	if (c->prev)
@@ -99,7 +99,7 @@ static void remove_open(struct session *s, struct rpc_call *c)
 }
 
 /* The caller has disconnected: marks its open calls as ended. */
-static void end_open(struct session *s)
+static void end_open(struct rpc_session *s)
 {
 	pthread_mutex_lock(&s->open_lock);
 	for (struct rpc_call *c = s->open; c; c = c->next)
@@ -110,7 +110,7 @@ static void end_open(struct session *s)
 static void on_opened(void *ctx, struct link *l)
 {
 	struct rpc_server *sv = ctx;
-	struct session *s = calloc(1, sizeof *s);
+	struct rpc_session *s = calloc(1, sizeof *s);
 
 	if (!s || !(s->presence = presence_new())) {
 		free(s);
@@ -133,7 +133,7 @@ static void on_opened(void *ctx, struct link *l)
 static void on_closed(void *ctx, struct link *l, const struct err *why)
 {
 	struct rpc_server *sv = ctx;
-	struct session *s = link_user(l);
+	struct rpc_session *s = link_user(l);
 
 	(void)why;
 	if (!s)
@@ -188,7 +188,7 @@ static void answer(struct link *l, uint64_t id, int status, struct slice text)
 	answer_with(l, id, status, &text, 1, NULL);
 }
 
-static void ping(struct session *s)
+static void ping(struct rpc_session *s)
 {
 	if (!atomic_load(&s->answers_pings) || !presence_has_other_holders(s->presence)) {
 		atomic_store(&s->pings, 0);
@@ -215,7 +215,7 @@ static void ping_all(void *ctx)
 
 	link_hold();
 	pthread_mutex_lock(&sv->lock);
-	for (struct session *s = sv->sessions; s; s = s->next)
+	for (struct rpc_session *s = sv->sessions; s; s = s->next)
 		ping(s);
 	pthread_mutex_unlock(&sv->lock);
 	link_release();
@@ -224,7 +224,7 @@ static void ping_all(void *ctx)
 
 static void on_partial(void *ctx, struct link *l)
 {
-	struct session *s = link_user(l);
+	struct rpc_session *s = link_user(l);
 
 	(void)ctx;
 	if (s)
@@ -232,7 +232,7 @@ static void on_partial(void *ctx, struct link *l)
 }
 
 /* Answers a question about another call on the same link. */
-static void on_ask(struct session *s, const struct rpc_request_frame *f)
+static void on_ask(struct rpc_session *s, const struct rpc_request_frame *f)
 {
 	enum rpc_call_wish wish;
 	uint8_t state = RPC_CALL_UNKNOWN;
@@ -258,7 +258,7 @@ static void on_ask(struct session *s, const struct rpc_request_frame *f)
 	answer(s->link, f->id, 0, slice_of(&state, 1));
 }
 
-static void on_request(struct rpc_server *sv, struct session *s, struct slice frame)
+static void on_request(struct rpc_server *sv, struct rpc_session *s, struct slice frame)
 {
 	struct rpc_request_frame f;
 
@@ -306,7 +306,7 @@ static void on_request(struct rpc_server *sv, struct session *s, struct slice fr
 	sv->handler(sv->ctx, c);
 }
 
-static void on_subscribe(struct rpc_server *sv, struct session *s, struct slice frame)
+static void on_subscribe(struct rpc_server *sv, struct rpc_session *s, struct slice frame)
 {
 	char topic[RPC_TOPIC_MAX];
 
@@ -340,7 +340,7 @@ static void on_subscribe(struct rpc_server *sv, struct session *s, struct slice 
 static void on_frame(void *ctx, struct link *l, uint8_t type, struct slice body)
 {
 	struct rpc_server *sv = ctx;
-	struct session *s = link_user(l);
+	struct rpc_session *s = link_user(l);
 
 	if (!s)
 		return;
@@ -355,7 +355,7 @@ static void on_frame(void *ctx, struct link *l, uint8_t type, struct slice body)
 static void on_batch_end(void *ctx, struct link *l)
 {
 	struct rpc_server *sv = ctx;
-	struct session *s = link_user(l);
+	struct rpc_session *s = link_user(l);
 
 	if (s && s->requests) {
 		s->requests = false;
@@ -397,7 +397,7 @@ void rpc_server_guard(struct rpc_server *sv, rpc_guard *guard)
 {
 	pthread_mutex_lock(&sv->lock);
 	sv->guard = guard;
-	for (struct session *s = sv->sessions; s; s = s->next) {
+	for (struct rpc_session *s = sv->sessions; s; s = s->next) {
 		for (unsigned i = 0; i < s->topics_n; i++) {
 			if (!guard(link_peer(s->link), s->topics[i].name))
 				link_close(s->link);
@@ -411,7 +411,7 @@ void rpc_server_abandon(struct rpc_server *sv, unsigned method, uint32_t age_ms)
 	uint64_t now_ms = clock_mono_ms();
 
 	pthread_mutex_lock(&sv->lock);
-	for (struct session *s = sv->sessions; s; s = s->next) {
+	for (struct rpc_session *s = sv->sessions; s; s = s->next) {
 		bool waits = false;
 		pthread_mutex_lock(&s->open_lock);
 		for (const struct rpc_call *c = s->open; c && !waits; c = c->next)
@@ -436,7 +436,7 @@ void rpc_server_free(struct rpc_server *sv)
 	/* After this on_opened is not called any more. */
 	listener_free(sv->listener);
 	pthread_mutex_lock(&sv->lock);
-	for (struct session *s = sv->sessions; s; s = s->next)
+	for (struct rpc_session *s = sv->sessions; s; s = s->next)
 		link_close(s->link);
 	while (sv->sessions)
 		pthread_cond_wait(&sv->changed, &sv->lock);
@@ -484,7 +484,7 @@ void rpc_call_works(struct rpc_call *c, bool works)
 /* Frees a call that has been answered. */
 static void end_call(struct rpc_call *c)
 {
-	struct session *s = c->session;
+	struct rpc_session *s = c->session;
 
 	atomic_fetch_sub(&s->calls, 1);
 	atomic_fetch_sub(&s->calls_bytes, c->body.n);
@@ -526,7 +526,7 @@ bool rpc_has_subscribers(struct rpc_server *sv, const char *topic)
 	if (atomic_load_explicit(&sv->subscriptions, memory_order_relaxed) == 0)
 		return false;
 	pthread_mutex_lock(&sv->lock);
-	for (struct session *s = sv->sessions; s && !found; s = s->next) {
+	for (struct rpc_session *s = sv->sessions; s && !found; s = s->next) {
 		for (unsigned i = 0; i < s->topics_n && !found; i++)
 			found = strcmp(s->topics[i].name, topic) == 0;
 	}
@@ -536,7 +536,7 @@ bool rpc_has_subscribers(struct rpc_server *sv, const char *topic)
 
 /* Queues the item for one subscriber; true: its link needs link_kick. server.lock must be held, so
  * that items are sent in the order of their numbers. */
-static bool publish_to(struct session *s, const char *topic, struct slice item)
+static bool publish_to(struct rpc_session *s, const char *topic, struct slice item)
 {
 	uint64_t limit = FEED_QUEUE_BYTES_MAX;
 
@@ -562,7 +562,7 @@ void rpc_publish(struct rpc_server *sv, const char *topic, struct slice item)
 	if (atomic_load_explicit(&sv->subscriptions, memory_order_relaxed) == 0)
 		return;
 	pthread_mutex_lock(&sv->lock);
-	for (struct session *s = sv->sessions; s; s = s->next) {
+	for (struct rpc_session *s = sv->sessions; s; s = s->next) {
 		if (!publish_to(s, topic, item))
 			continue;
 		if (n < PUBLISH_AT_ONCE)

@@ -2,7 +2,7 @@
 
 #include "common/latch.h"
 
-struct waiter {
+struct rpc_waiter {
 	struct latch latch;
 	int status;
 	struct buf *body;
@@ -11,7 +11,7 @@ struct waiter {
 
 static void wait_over(void *ctx, int status, struct slice body)
 {
-	struct waiter *w = ctx;
+	struct rpc_waiter *w = ctx;
 
 	w->status = status;
 	if (status != 0) {
@@ -30,7 +30,7 @@ static void wait_over(void *ctx, int status, struct slice body)
 int rpc_wait(struct rpc_conn *c, unsigned method, struct slice body, uint32_t timeout_ms,
 	     struct buf *ret_body, struct err *e)
 {
-	struct waiter w = {.latch = LATCH(1), .body = ret_body, .e = e};
+	struct rpc_waiter w = {.latch = LATCH(1), .body = ret_body, .e = e};
 	int rc = rpc_start(c, method, &body, 1, timeout_ms, wait_over, &w, e);
 
 	if (rc)

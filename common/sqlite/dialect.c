@@ -87,14 +87,14 @@ static const struct {
 enum callee { NO_CALL, CALL, CALL_DATE, CALL_STRFTIME, CALL_PRINTF };
 
 /* An open parenthesis. */
-struct level {
+struct paren_level {
 	uint32_t name_at; /* of the function, in the text */
 	uint16_t commas;
 	uint8_t callee;
 	bool query; /* it has a SELECT */
 };
 
-struct scan {
+struct dialect_scan {
 	struct slice sql;
 	size_t at;
 	struct token t, before[4]; /* before[0] is the previous one */
@@ -104,10 +104,11 @@ struct scan {
 	struct err *e;
 	int code;
 	size_t depth;
-	struct level levels[LEVELS_MAX];
+	struct paren_level levels[LEVELS_MAX];
 };
 
-static void report(struct scan *s, struct sqlite_need need, const char *format, const char *detail)
+static void report(struct dialect_scan *s, struct sqlite_need need, const char *format,
+		   const char *detail)
 {
 	snprintf(need.what, sizeof need.what, format, detail);
 	if (!s->code)
@@ -133,7 +134,7 @@ static bool is_named(struct token t, const char *name)
 
 /* Whether an expression may follow the token. Elsewhere, a name before a parenthesis is that of a
  * table, a view or a type. */
-static bool precedes_expression(const struct scan *s, struct token t)
+static bool precedes_expression(const struct dialect_scan *s, struct token t)
 {
 	static const char *const words[] = {
 		"SELECT", "DISTINCT", "ALL",   "WHERE",	  "AND",    "OR",    "NOT",    "CASE",
@@ -146,7 +147,7 @@ static bool precedes_expression(const struct scan *s, struct token t)
 	return token_is_any(t, words) || (!s->index && token_is_word(t, "ON"));
 }
 
-static enum callee callee_of(const struct scan *s)
+static enum callee callee_of(const struct dialect_scan *s)
 {
 	static const char *const keywords[] = {"IN", "VALUES", "SET", "USING", "OVER", "AS", NULL};
 	static const char *const dates[] = {"date", "time", "datetime", "julianday", "unixepoch"};
@@ -165,13 +166,13 @@ static enum callee callee_of(const struct scan *s)
 }
 
 /* Whether the parenthesis that just ended held the columns of a common table expression. */
-static bool names_columns(const struct scan *s)
+static bool names_columns(const struct dialect_scan *s)
 {
 	return token_follows(s->sql, s->at, "AS (") || token_follows(s->sql, s->at, "AS NOT") ||
 	       token_follows(s->sql, s->at, "AS MATERIALIZED (");
 }
 
-static void end_call(struct scan *s, const struct level *l)
+static void end_call(struct dialect_scan *s, const struct paren_level *l)
 {
 	unsigned arguments = token_is_char(s->before[0], '(') ? 0 : l->commas + 1u;
 	struct sqlite_need need = {.lack = SQLITE_LACK_FUNCTION};
@@ -199,7 +200,7 @@ static void end_call(struct scan *s, const struct level *l)
 
 /* --- literal arguments --- */
 
-static void scan_modifier(struct scan *s, struct slice text, bool first)
+static void scan_modifier(struct dialect_scan *s, struct slice text, bool first)
 {
 	size_t n = 1;
 
@@ -216,7 +217,7 @@ static void scan_modifier(struct scan *s, struct slice text, bool first)
 		report(s, since(43), "%s", "a date modifier of the form '+YYYY-MM-DD'");
 }
 
-static void scan_format(struct scan *s, struct slice text, enum callee callee)
+static void scan_format(struct dialect_scan *s, struct slice text, enum callee callee)
 {
 	for (size_t i = 0; i < text.n; i++) {
 		bool comma = false, alternate = false;
@@ -241,7 +242,7 @@ static void scan_format(struct scan *s, struct slice text, enum callee callee)
 	}
 }
 
-static void scan_string(struct scan *s, const struct level *l)
+static void scan_string(struct dialect_scan *s, const struct paren_level *l)
 {
 	struct slice text = slice_of(s->t.text.p + 1, s->t.text.n < 2 ? 0 : s->t.text.n - 2);
 
@@ -256,7 +257,7 @@ static void scan_string(struct scan *s, const struct level *l)
 /* --- syntax --- */
 
 /* RAISE(ABORT, message) used to take only a string or a name. */
-static void scan_raise(struct scan *s)
+static void scan_raise(struct dialect_scan *s)
 {
 	size_t at = s->at;
 
@@ -271,7 +272,7 @@ static void scan_raise(struct scan *s)
 }
 
 /* Whether the previous token is the table that an INSERT, UPDATE or DELETE changes. */
-static bool follows_target(const struct scan *s)
+static bool follows_target(const struct dialect_scan *s)
 {
 	const struct token *b = s->before;
 
@@ -280,7 +281,7 @@ static bool follows_target(const struct scan *s)
 	       (token_is_word(b[2], "OR") && token_is_word(b[3], "UPDATE"));
 }
 
-static void scan_word(struct scan *s, struct level *l)
+static void scan_word(struct dialect_scan *s, struct paren_level *l)
 {
 	if (token_is_word(s->t, "SELECT"))
 		l->query = true;
@@ -293,7 +294,7 @@ static void scan_word(struct scan *s, struct level *l)
 }
 
 /* Whether the minus sign follows -> or ->>. */
-static bool follows_arrow(const struct scan *s)
+static bool follows_arrow(const struct dialect_scan *s)
 {
 	const struct token *b = s->before;
 
@@ -301,7 +302,7 @@ static bool follows_arrow(const struct scan *s)
 	       (token_is_char(b[1], '-') || (token_is_char(b[1], '>') && token_is_char(b[2], '-')));
 }
 
-static bool has_separator(const struct scan *s)
+static bool has_separator(const struct dialect_scan *s)
 {
 	const uint8_t *after = s->sql.p + s->at;
 
@@ -309,9 +310,9 @@ static bool has_separator(const struct scan *s)
 	       isxdigit(after[1]);
 }
 
-static void scan_token(struct scan *s)
+static void scan_token(struct dialect_scan *s)
 {
-	struct level *l = &s->levels[s->depth < LEVELS_MAX ? s->depth : LEVELS_MAX - 1];
+	struct paren_level *l = &s->levels[s->depth < LEVELS_MAX ? s->depth : LEVELS_MAX - 1];
 
 	if (s->t.kind == TOKEN_WORD) {
 		scan_word(s, l);
@@ -320,7 +321,7 @@ static void scan_token(struct scan *s)
 	} else if (token_is_char(s->t, '(')) {
 		enum callee callee = callee_of(s);
 		if (++s->depth < LEVELS_MAX)
-			l[1] = (struct level){
+			l[1] = (struct paren_level){
 				.callee = (uint8_t)callee,
 				.name_at = callee ? (uint32_t)(s->before[0].text.p - s->sql.p) : 0};
 	} else if (token_is_char(s->t, ')') && s->depth > 0) {
@@ -353,7 +354,7 @@ static bool is_rowid(struct token t)
 }
 
 /* `at` is after ALTER TABLE. */
-static void scan_alter(struct scan *s, size_t at)
+static void scan_alter(struct dialect_scan *s, size_t at)
 {
 	skip_name(s->sql, &at);
 	struct token verb = token_next(s->sql, &at);
@@ -381,7 +382,7 @@ static bool contains(struct slice text, const char *word)
 	return false;
 }
 
-static void scan_fts5_option(struct scan *s, struct token name, struct token value)
+static void scan_fts5_option(struct dialect_scan *s, struct token name, struct token value)
 {
 	size_t i = 0;
 
@@ -396,7 +397,7 @@ static void scan_fts5_option(struct scan *s, struct token name, struct token val
 }
 
 /* `at` is after CREATE VIRTUAL. The arguments are not SQL. */
-static void scan_virtual(struct scan *s, size_t at)
+static void scan_virtual(struct dialect_scan *s, size_t at)
 {
 	struct token t, before = {0};
 
@@ -414,7 +415,7 @@ static void scan_virtual(struct scan *s, size_t at)
 
 int dialect_scan(struct slice sql, sqlite_need_found *found, void *ctx, struct err *e)
 {
-	struct scan s = {.sql = sql, .found = found, .ctx = ctx, .e = e};
+	struct dialect_scan s = {.sql = sql, .found = found, .ctx = ctx, .e = e};
 	size_t at = 0;
 	struct token first = token_next(sql, &at), second = token_next(sql, &at);
 

@@ -102,7 +102,7 @@ static void put_time(uint64_t at_s, char *ret_text)
 	strftime(ret_text, 16, "%Y%m%d%H%M%S", &tm);
 }
 
-struct draft {
+struct cert_draft {
 	const char *issuer, *subject;
 	mbedtls_pk_context *subject_key, *issuer_key;
 	bool authority;
@@ -221,7 +221,7 @@ void cert_read_names(const char *pem, char *ret_names)
 	mbedtls_x509_crt_free(&crt);
 }
 
-static int write_pem(const struct draft *d, char *ret_pem, struct err *e)
+static int write_pem(const struct cert_draft *d, char *ret_pem, struct err *e)
 {
 	char from[16], until[16];
 	uint8_t serial[SERIAL_BYTES];
@@ -275,13 +275,13 @@ int cert_authority(const char *cluster_id, const uint8_t *authority_secret, uint
 	mbedtls_pk_init(&key);
 	int rc = cert_key_derive(authority_secret, &key, e);
 	if (rc == 0) {
-		struct draft d = {.issuer = name,
-				  .subject = name,
-				  .subject_key = &key,
-				  .issuer_key = &key,
-				  .authority = true,
-				  .start_s = clock_wall_us() / 1000000,
-				  .for_s = days * UINT64_C(86400)};
+		struct cert_draft d = {.issuer = name,
+				       .subject = name,
+				       .subject_key = &key,
+				       .issuer_key = &key,
+				       .authority = true,
+				       .start_s = clock_wall_us() / 1000000,
+				       .for_s = days * UINT64_C(86400)};
 		rc = write_pem(&d, ret_pem, e);
 	}
 	mbedtls_pk_free(&key);
@@ -368,14 +368,14 @@ int cert_issue_at(const char *cluster_id, const uint8_t *authority_secret,
 	if (rc == 0)
 		rc = take_tls_key(r->tls_key, &own, e);
 	if (rc == 0) {
-		struct draft d = {.issuer = issuer,
-				  .subject = subject,
-				  .subject_key = &own,
-				  .issuer_key = &authority,
-				  .start_s = start_s,
-				  .for_s = r->for_s,
-				  .hosts = r->kind == LINK_NODE ? r->hosts : NULL,
-				  .names = r->names};
+		struct cert_draft d = {.issuer = issuer,
+				       .subject = subject,
+				       .subject_key = &own,
+				       .issuer_key = &authority,
+				       .start_s = start_s,
+				       .for_s = r->for_s,
+				       .hosts = r->kind == LINK_NODE ? r->hosts : NULL,
+				       .names = r->names};
 		rc = write_pem(&d, ret_pem, e);
 	}
 	mbedtls_pk_free(&own);

@@ -89,14 +89,14 @@ unsigned cluster_majority(const struct cluster_conf *conf)
 	return voters_count(conf) / 2 + 1;
 }
 
-struct ask {
+struct cluster_request {
 	struct latch *all;
 	struct cluster_call *call;
 };
 
 static void on_answer(void *ctx, int status, struct slice body)
 {
-	struct ask *ask = ctx;
+	struct cluster_request *ask = ctx;
 	struct cluster_call *call = ask->call;
 	json_t *answer = NULL;
 
@@ -119,7 +119,7 @@ int cluster_call_all(struct cli *cli, unsigned method, struct cluster_call *call
 		     uint32_t timeout_ms, struct err *e)
 {
 	struct latch all = LATCH(n);
-	struct ask asks[CONF_NODES_MAX];
+	struct cluster_request asks[CONF_NODES_MAX];
 	int rc;
 
 	if (n == 0)
@@ -132,7 +132,7 @@ int cluster_call_all(struct cli *cli, unsigned method, struct cluster_call *call
 	for (size_t i = 0; i < n; i++) {
 		struct err why = {0};
 		struct rpc_conn *conn = client_conn(cli->client, calls[i].node->id);
-		asks[i] = (struct ask){&all, &calls[i]};
+		asks[i] = (struct cluster_request){&all, &calls[i]};
 		calls[i].answer = NULL;
 		calls[i].why[0] = 0;
 		rc = conn ? rpc_start(conn, method, &calls[i].body, calls[i].body.n ? 1 : 0,

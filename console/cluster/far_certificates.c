@@ -17,16 +17,16 @@
 #define RENEWALS_FILE "node.crt" CERT_RENEWALS_SUFFIX
 
 /* Texts are empty for files that are missing. */
-struct files {
+struct cert_files {
 	char ca[CERT_CHAIN_MAX], cert[CERT_CHAIN_MAX];
 };
 
-struct job {
+struct cert_job {
 	const struct cluster_conf *conf;
 	const struct conf_node *node;
 	struct agent_conf agent; /* nodeN/agent.ini */
 	bool has_key;		 /* nodeN exists; the request is for its key */
-	struct files local, host;
+	struct cert_files local, host;
 	char last_renewal[CERT_CHAIN_MAX]; /* on the host */
 	struct make_hosts hosts;
 	struct cert_request request;
@@ -53,7 +53,7 @@ static void load_or_empty(const char *path, char *ret_pem)
 		ret_pem[0] = 0;
 }
 
-static void read_local(struct job *j)
+static void read_local(struct cert_job *j)
 {
 	char path[CONF_PATH_MAX + 32], ca[CERT_CHAIN_MAX];
 	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
@@ -75,10 +75,10 @@ static void read_local(struct job *j)
 		memcpy(j->local.ca, ca, sizeof ca);
 }
 
-static int job_new(struct job **ret_job, const struct cluster_conf *conf,
+static int job_new(struct cert_job **ret_job, const struct cluster_conf *conf,
 		   const struct conf_node *node, struct err *e)
 {
-	struct job *j = calloc(1, sizeof *j);
+	struct cert_job *j = calloc(1, sizeof *j);
 
 	*ret_job = j;
 	if (!j)
@@ -91,7 +91,7 @@ static int job_new(struct job **ret_job, const struct cluster_conf *conf,
 	return 0;
 }
 
-static void job_free(struct job *j)
+static void job_free(struct cert_job *j)
 {
 	if (!j)
 		return;
@@ -102,7 +102,7 @@ static void job_free(struct job *j)
 
 /* --- signing --- */
 
-static struct cert_demand demand_of(const struct job *j)
+static struct cert_demand demand_of(const struct cert_job *j)
 {
 	return (struct cert_demand){.authorities = j->ca,
 				    .key = j->request.key,
@@ -111,7 +111,7 @@ static struct cert_demand demand_of(const struct job *j)
 				    .at_s = clock_wall_us() / 1000000};
 }
 
-static int sign_certificate(struct job *j, uint64_t for_s, struct err *e)
+static int sign_certificate(struct cert_job *j, uint64_t for_s, struct err *e)
 {
 	if (!j->can_sign)
 		return err_set(e, ERR_REFUSED, "cannot read the CA key %s", j->conf->tls.ca_key);
@@ -127,13 +127,13 @@ static int sign_certificate(struct job *j, uint64_t for_s, struct err *e)
 	return rc;
 }
 
-static int sign_renewals(struct job *j, struct err *e)
+static int sign_renewals(struct cert_job *j, struct err *e)
 {
 	return cert_renewals_issue(j->conf->id, j->authority, j->ca, &j->request, &j->renewals, e);
 }
 
 /* Whoever asks for a short certificate does not want years of them signed. */
-static int sign_all(struct job *j, uint64_t for_s, struct err *e)
+static int sign_all(struct cert_job *j, uint64_t for_s, struct err *e)
 {
 	int rc = sign_certificate(j, for_s, e);
 
@@ -141,7 +141,7 @@ static int sign_all(struct job *j, uint64_t for_s, struct err *e)
 	return rc || for_s < CERT_S ? rc : sign_renewals(j, e);
 }
 
-static int save_local(const struct job *j, struct err *e)
+static int save_local(const struct cert_job *j, struct err *e)
 {
 	int rc = cert_save(j->agent.tls.ca, j->ca, e);
 
@@ -153,7 +153,7 @@ static int save_local(const struct job *j, struct err *e)
 int far_certificates_stage(const struct cluster_conf *conf, const struct conf_node *node,
 			   uint64_t for_s, struct err *e)
 {
-	struct job *j;
+	struct cert_job *j;
 	int rc = job_new(&j, conf, node, e);
 
 	if (rc == 0 && !(j->has_key && memcmp(j->request.key, node->key, LINK_KEY_BYTES) == 0))
@@ -179,7 +179,7 @@ static void take_part(const char **at, char *ret_text)
 	*at += n + ((*at)[n] == '%');
 }
 
-static int read_host(struct job *j, struct err *e)
+static int read_host(struct cert_job *j, struct err *e)
 {
 	static const char script[] =
 		"for f in ca.crt node.crt; do [ ! -e $f ] || cat $f || exit 1; printf %%; done\n"
@@ -201,7 +201,7 @@ static int read_host(struct job *j, struct err *e)
 
 /* Finds the keys to certify. A node that joined by itself, or whose key was changed on its host,
  * has them in its certificate only. */
-static int identify(struct job *j, struct err *e)
+static int identify(struct cert_job *j, struct err *e)
 {
 	const struct conf_node *node = j->node;
 	struct cert_info shown;
@@ -226,7 +226,7 @@ static int identify(struct job *j, struct err *e)
 }
 
 /* Chooses between the host's certificate and the local one, without signing. */
-static const char *best_certificate(const struct job *j)
+static const char *best_certificate(const struct cert_job *j)
 {
 	struct cert_bundle host = cert_bundle_read(j->host.cert);
 	struct cert_bundle local = cert_bundle_read(j->local.cert);
@@ -243,7 +243,7 @@ static const char *best_certificate(const struct job *j)
 }
 
 /* Signs what the host needs, if this machine can. */
-static int sign_missing(struct job *j, struct err *e)
+static int sign_missing(struct cert_job *j, struct err *e)
 {
 	struct cert_demand d = demand_of(j);
 
@@ -277,7 +277,7 @@ static int put(const struct conf_node *node, const char *name, const char *text,
 }
 
 /* The renewals go before the certificate: an agent that gets a short one renews it at once. */
-static int install(struct job *j, struct err *e)
+static int install(struct cert_job *j, struct err *e)
 {
 	int rc = j->has_key ? save_local(j, e) : 0;
 
@@ -291,7 +291,7 @@ static int install(struct job *j, struct err *e)
 }
 
 /* The host's ca.crt counts only if it belongs to this node: another may have left it there. */
-static const char *best_ca(const struct job *j)
+static const char *best_ca(const struct cert_job *j)
 {
 	const struct cert_demand d = {.authorities = j->host.ca, .key = j->request.key};
 
@@ -301,7 +301,7 @@ static const char *best_ca(const struct job *j)
 										     : j->local.ca;
 }
 
-static int update(struct job *j, const struct far_update *u, bool *ret_changed, struct err *e)
+static int update(struct cert_job *j, const struct far_update *u, bool *ret_changed, struct err *e)
 {
 	int rc = read_host(j, e);
 
@@ -323,7 +323,7 @@ static int update(struct job *j, const struct far_update *u, bool *ret_changed, 
 int far_certificates_update(const struct cluster_conf *conf, const struct conf_node *node,
 			    const struct far_update *u, bool *ret_changed, struct err *e)
 {
-	struct job *j;
+	struct cert_job *j;
 	int rc = job_new(&j, conf, node, e);
 
 	*ret_changed = false;
@@ -337,7 +337,7 @@ int far_certificates_offer(const struct cluster_conf *conf, const struct conf_no
 			   const char *key_path, struct err *e)
 {
 	uint8_t secret[LINK_SECRET_BYTES];
-	struct job *j;
+	struct cert_job *j;
 	int rc = job_new(&j, conf, node, e);
 
 	if (rc == 0)
@@ -361,7 +361,7 @@ int far_certificates_offer(const struct cluster_conf *conf, const struct conf_no
 
 /* --- by way of the agent --- */
 
-static int ask_tls_key(struct cli *cli, struct job *j, struct err *e)
+static int ask_tls_key(struct cli *cli, struct cert_job *j, struct err *e)
 {
 	uint8_t *key = j->request.tls_key;
 	char why[1][160];
@@ -384,7 +384,7 @@ static int ask_tls_key(struct cli *cli, struct job *j, struct err *e)
 	return rc;
 }
 
-static int send_text(struct cli *cli, const struct job *j, struct slice pem, struct err *e)
+static int send_text(struct cli *cli, const struct cert_job *j, struct slice pem, struct err *e)
 {
 	struct buf answer;
 
@@ -396,7 +396,7 @@ static int send_text(struct cli *cli, const struct job *j, struct slice pem, str
 
 /* An agent before 0.3.0 rejects renewals because of their size, but would mistake a short series
  * for its certificate. There is little to renew in that case. */
-static int send_renewals(struct cli *cli, struct job *j, struct err *e)
+static int send_renewals(struct cli *cli, struct cert_job *j, struct err *e)
 {
 	if (j->renewals.len < CERT_PEM_MAX)
 		return 0;
@@ -413,7 +413,7 @@ static int send_renewals(struct cli *cli, struct job *j, struct err *e)
 int far_certificates_send(struct cli *cli, const struct conf_node *node, uint64_t for_s,
 			  struct err *e)
 {
-	struct job *j;
+	struct cert_job *j;
 	int rc = job_new(&j, cli->conf, node, e);
 
 	if (rc == 0)

@@ -369,12 +369,13 @@ void members_progress(const json_t *list, uint32_t id, const char *wanted,
 }
 
 /* For the estimate of the remaining time, from the rate at which entries were sent. */
-struct pace {
+struct catch_up_rate {
 	uint64_t begun_ms;
 	int64_t begun_entries;
 };
 
-static void eta(struct pace *pace, int64_t entries, uint64_t now_ms, char *ret_text, size_t size)
+static void eta(struct catch_up_rate *pace, int64_t entries, uint64_t now_ms, char *ret_text,
+		size_t size)
 {
 	char text[32];
 
@@ -403,7 +404,7 @@ static void put_bytes(int64_t bytes, char *ret_text, size_t size)
 }
 
 static void describe(const struct member_progress *p, const char *name, const char *wanted,
-		     struct pace *pace, uint64_t now_ms, char *ret_text, size_t size)
+		     struct catch_up_rate *pace, uint64_t now_ms, char *ret_text, size_t size)
 {
 	char when[48], bytes[32];
 
@@ -429,7 +430,7 @@ int members_wait(struct cli *cli, uint32_t id, const char *name, const char *wan
 	uint64_t until_ms = clock_mono_ms() + timeout_ms, line_ms = 0;
 	struct member_progress p = {0};
 	struct progress progress;
-	struct pace pace = {0};
+	struct catch_up_rate pace = {0};
 	char text[300], before[300] = "";
 	struct err e = {0};
 

@@ -21,7 +21,7 @@ static struct outcome left_alone(const struct conf_node *node)
 }
 
 /* What each node needs, by its position in the set. */
-struct plan {
+struct restart_plan {
 	const struct node_set *set;
 	bool new_program;
 	bool needed[CONF_NODES_MAX];
@@ -31,7 +31,7 @@ struct plan {
 
 static void bring_program(void *ctx, size_t i)
 {
-	struct plan *p = ctx;
+	struct restart_plan *p = ctx;
 	enum deploy_need need = DEPLOY_NOTHING;
 
 	p->codes[i] = deploy_next_program(p->set->nodes[i], false, &need, &p->errors[i]);
@@ -40,7 +40,7 @@ static void bring_program(void *ctx, size_t i)
 
 static void check_node(void *ctx, size_t i)
 {
-	struct plan *p = ctx;
+	struct restart_plan *p = ctx;
 
 	p->codes[i] = preflight_restart(p->set->nodes[i], &p->errors[i]);
 	p->needed[i] = true;
@@ -48,14 +48,14 @@ static void check_node(void *ctx, size_t i)
 
 static void drop_program(void *ctx, size_t i)
 {
-	struct plan *p = ctx;
+	struct restart_plan *p = ctx;
 
 	if (p->needed[i])
 		deploy_drop_next(p->set->nodes[i], NULL);
 }
 
 /* Checks that each node would start, with the new program if there is one, while all still run. */
-static int plan_all(struct plan *p, struct err *e)
+static int plan_all(struct restart_plan *p, struct err *e)
 {
 	control_each(p->set->nodes, p->set->n, p->new_program ? bring_program : check_node, p);
 	for (uint32_t i = 0; i < p->set->n; i++) {
@@ -68,14 +68,14 @@ static int plan_all(struct plan *p, struct err *e)
 }
 
 /* Removes programs that were copied but not installed, so that no later restart installs them. */
-static void plan_done(struct plan *p)
+static void plan_done(struct restart_plan *p)
 {
 	if (p->new_program && !cli_interrupted())
 		control_each(p->set->nodes, p->set->n, drop_program, p);
 	free(p);
 }
 
-static int restart_together(struct cli *cli, struct plan *p)
+static int restart_together(struct cli *cli, struct restart_plan *p)
 {
 	struct outcomes o = {0};
 	struct node_set needed = {0};
@@ -174,7 +174,7 @@ static int roll_one(struct cli *cli, const struct conf_node *node, bool new_prog
 	return 0;
 }
 
-static int restart_rolling(struct cli *cli, struct node_set *set, struct plan *p)
+static int restart_rolling(struct cli *cli, struct node_set *set, struct restart_plan *p)
 {
 	struct cluster_view *view = malloc(sizeof *view);
 	struct outcomes o = {0};
@@ -245,7 +245,7 @@ int restart_nodes(struct cli *cli, struct node_set *set, const char *verb, bool 
 		return cli_fail(cli, &e);
 	if (!cli->dry_run)
 		life_record(cli, set, verb);
-	struct plan *p = calloc(1, sizeof *p);
+	struct restart_plan *p = calloc(1, sizeof *p);
 	if (p) {
 		p->set = set;
 		p->new_program = new_program;

@@ -14,7 +14,7 @@
 
 /* --- life --- */
 
-bool content_enter(struct content *c)
+bool content_enter(struct fs_content *c)
 {
 	pthread_mutex_lock(&c->lock);
 	bool open = !c->closing;
@@ -23,7 +23,7 @@ bool content_enter(struct content *c)
 	return open;
 }
 
-void content_leave(struct content *c)
+void content_leave(struct fs_content *c)
 {
 	pthread_mutex_lock(&c->lock);
 	if (--c->inside == 0 && c->closing)
@@ -31,7 +31,7 @@ void content_leave(struct content *c)
 	pthread_mutex_unlock(&c->lock);
 }
 
-void content_unref(struct content *c)
+void content_unref(struct fs_content *c)
 {
 	if (atomic_fetch_sub_explicit(&c->refs, 1, memory_order_acq_rel) != 1)
 		return;
@@ -42,9 +42,9 @@ void content_unref(struct content *c)
 	free(c);
 }
 
-int content_new(struct content **ret_content, struct volume *v, struct err *e)
+int content_new(struct fs_content **ret_content, struct volume *v, struct err *e)
 {
-	struct content *c = calloc(1, sizeof *c);
+	struct fs_content *c = calloc(1, sizeof *c);
 
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for the contents of files");
@@ -69,7 +69,7 @@ int content_new(struct content **ret_content, struct volume *v, struct err *e)
 	return 0;
 }
 
-void content_free(struct content *c)
+void content_free(struct fs_content *c)
 {
 	if (!c)
 		return;
@@ -95,7 +95,7 @@ static void on_given_up(void *ctx, int status, const struct fs_reply *replies, s
 	/* If it failed, they are collected after the session's end. */
 }
 
-void content_send_given_up(struct content *c)
+void content_send_given_up(struct fs_content *c)
 {
 	struct fs_op op = {.verb = FS_GIVE_UP};
 	struct buf ids;
@@ -111,7 +111,7 @@ void content_send_given_up(struct content *c)
 	buf_done(&ids);
 }
 
-void content_give_up(struct content *c, const struct fs_piece *piece)
+void content_give_up(struct fs_content *c, const struct fs_piece *piece)
 {
 	pthread_mutex_lock(&c->lock);
 	/* One request is for one session. */
@@ -131,7 +131,7 @@ void content_give_up(struct content *c, const struct fs_piece *piece)
 
 /* --- jobs --- */
 
-static struct content_job *job_new(struct content *c, void *ctx, struct err *e)
+static struct content_job *job_new(struct fs_content *c, void *ctx, struct err *e)
 {
 	struct content_job *job = calloc(1, sizeof *job);
 
@@ -148,7 +148,7 @@ static struct content_job *job_new(struct content *c, void *ctx, struct err *e)
 	return job;
 }
 
-int content_start_store(struct content *c, uint64_t session, struct blob *bytes,
+int content_start_store(struct fs_content *c, uint64_t session, struct blob *bytes,
 			content_stored *done, void *ctx, struct err *e)
 {
 	uint32_t n = bytes->size_bytes;
@@ -182,8 +182,8 @@ int content_start_store(struct content *c, uint64_t session, struct blob *bytes,
 	return content_job_start(job, e);
 }
 
-int content_start_load(struct content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
-		       content_loaded *done, void *ctx, struct err *e)
+int content_start_load(struct fs_content *c, const struct fs_piece *piece, uint64_t from,
+		       uint32_t n, content_loaded *done, void *ctx, struct err *e)
 {
 	if (n == 0 || from > piece->length || n > piece->length - from ||
 	    piece->chunk_offset + from + n > piece->chunk_length)
@@ -211,7 +211,7 @@ int content_start_load(struct content *c, const struct fs_piece *piece, uint64_t
 
 /* --- the blocking form --- */
 
-struct waiter {
+struct content_waiter {
 	struct latch latch;
 	int status;
 	void *to;
@@ -220,7 +220,7 @@ struct waiter {
 
 static void on_loaded(void *ctx, int status, struct slice bytes, const struct err *why)
 {
-	struct waiter *w = ctx;
+	struct content_waiter *w = ctx;
 
 	w->status = status;
 	if (status == 0)
@@ -230,10 +230,10 @@ static void on_loaded(void *ctx, int status, struct slice bytes, const struct er
 	latch_done(&w->latch);
 }
 
-int content_load(struct content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
+int content_load(struct fs_content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
 		 void *to, struct err *e)
 {
-	struct waiter w = {.latch = LATCH(1), .to = to, .e = e};
+	struct content_waiter w = {.latch = LATCH(1), .to = to, .e = e};
 	int rc = content_start_load(c, piece, from, n, on_loaded, &w, e);
 
 	if (rc)
@@ -244,7 +244,7 @@ int content_load(struct content *c, const struct fs_piece *piece, uint64_t from,
 
 /* --- space --- */
 
-int content_space(struct content *c, struct content_space *ret_space, struct err *e)
+int content_space(struct fs_content *c, struct content_space *ret_space, struct err *e)
 {
 	uint64_t total[DISTRIBUTION_NODES_MAX], left[DISTRIBUTION_NODES_MAX];
 	struct content_space s = {0};

@@ -18,31 +18,31 @@
 
 #define CONTENT_PATIENCE_MS 1000
 
-struct content;
+struct fs_content;
 
-int content_new(struct content **ret_content, struct volume *v, struct err *e);
-void content_free(struct content *c); /* waits for what is pending; before its volume */
+int content_new(struct fs_content **ret_content, struct volume *v, struct err *e);
+void content_free(struct fs_content *c); /* waits for what is pending; before its volume */
 
 /* *piece: length, session, number, chunk_length, sum and nodes are set, offsets are 0. */
 typedef void content_stored(void *ctx, int status, const struct fs_piece *piece,
 			    const struct err *why);
 /* Stores at most CHUNK_BYTES_MAX bytes as one chunk of `session`. Keeps a reference to the blob
  * until `done`. ERR_DISK_FULL: too few nodes have room. */
-int content_start_store(struct content *c, uint64_t session, struct blob *bytes,
+int content_start_store(struct fs_content *c, uint64_t session, struct blob *bytes,
 			content_stored *done, void *ctx, struct err *e);
 
 /* `bytes` are those that were asked for; link_keep (common/link.h) keeps them after the call. */
 typedef void content_loaded(void *ctx, int status, struct slice bytes, const struct err *why);
 /* Reads n bytes of the piece, from its byte `from` on. */
-int content_start_load(struct content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
-		       content_loaded *done, void *ctx, struct err *e);
+int content_start_load(struct fs_content *c, const struct fs_piece *piece, uint64_t from,
+		       uint32_t n, content_loaded *done, void *ctx, struct err *e);
 
 /* The blocking form. */
-int content_load(struct content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
+int content_load(struct fs_content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
 		 void *to, struct err *e);
 
 /* Nothing will name these chunks. Returns at once; the cluster is told soon. */
-void content_give_up(struct content *c, const struct fs_piece *piece);
+void content_give_up(struct fs_content *c, const struct fs_piece *piece);
 
 /* What can still be stored, with all copies: the nodes' free space, as far as `copies` distinct
  * nodes have it together. */
@@ -53,7 +53,7 @@ struct content_space {
 	uint64_t disk_bytes, trash_bytes;
 	unsigned nodes_n, reported_n;
 };
-int content_space(struct content *c, struct content_space *ret_space, struct err *e);
+int content_space(struct fs_content *c, struct content_space *ret_space, struct err *e);
 /* Reduces total_bytes and free_bytes to what the quota allows. */
 void content_space_within_quota(struct content_space *space, const struct fs_info *info);
 

@@ -36,7 +36,7 @@ static void list_drop(struct content_jobs *l, struct content_job *job)
 
 void content_job_unref(struct content_job *job)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 
 	if (atomic_fetch_sub_explicit(&job->refs, 1, memory_order_acq_rel) != 1)
 		return;
@@ -58,7 +58,7 @@ enum step {
 };
 
 /* A cluster with fewer nodes than copies keeps as many as it can; others follow when it grows. */
-static unsigned copies_wanted(const struct content *c)
+static unsigned copies_wanted(const struct fs_content *c)
 {
 	unsigned members = (unsigned)__builtin_popcountll(content_members(c));
 
@@ -67,7 +67,7 @@ static unsigned copies_wanted(const struct content *c)
 
 static enum step nobody_left(struct content_job *job, uint64_t candidates)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	bool full = false, over_quota = false;
 
 	if (job->pending > 0)
@@ -111,7 +111,7 @@ static enum step nobody_left(struct content_job *job, uint64_t candidates)
 static enum step decide(struct content_job *job, unsigned *ret_node)
 {
 	struct distribution_node nodes[DISTRIBUTION_NODES_MAX];
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	unsigned wanted = job->stores ? copies_wanted(c) : 1;
 	uint64_t now_us = clock_mono_us();
 
@@ -160,7 +160,7 @@ static void note_try(struct content_job *job, unsigned node)
 /* --- the end of a job --- */
 
 /* The lock is held. */
-static void start_waiting(struct content *c, bool stores)
+static void start_waiting(struct fs_content *c, bool stores)
 {
 	struct content_job *job = c->waiting[stores].first;
 
@@ -174,7 +174,7 @@ static void start_waiting(struct content *c, bool stores)
 
 static void job_end(struct content_job *job, int status, struct slice bytes, const struct err *why)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 
 	pthread_mutex_lock(&c->lock);
 	if (job->over) {
@@ -202,7 +202,7 @@ static void job_end(struct content_job *job, int status, struct slice bytes, con
 
 /* Starts the jobs that have just come from the queue. One thread does it, in a loop, since each of
  * them may end at once and make place for the next. */
-static void pump(struct content *c)
+static void pump(struct fs_content *c)
 {
 	pthread_mutex_lock(&c->lock);
 	bool mine = !c->pumping;
@@ -229,7 +229,7 @@ static void pump(struct content *c)
 
 void content_job_go(struct content_job *job)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	enum step step = STEP_TRY;
 	unsigned node = 0;
 
@@ -262,7 +262,7 @@ void content_job_go(struct content_job *job)
  * thread, because the caller may hold a lock that `done` takes. */
 static void begin(struct content_job *job)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	enum step step = STEP_TRY;
 	unsigned node = 0;
 
@@ -294,7 +294,7 @@ static bool is_final(int status)
 
 static void loaded(struct content_job *job, struct slice bytes, const struct err *why)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 
 	if (!content_enter(c))
 		return;
@@ -307,7 +307,7 @@ void content_job_answer(struct content_job *job, unsigned node, int status, stru
 			const struct err *why)
 {
 	uint64_t bit = UINT64_C(1) << node;
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	struct fs_piece *p = &job->piece;
 
 	pthread_mutex_lock(&c->lock);
@@ -343,7 +343,7 @@ void content_job_inline(struct content_job *job, int status, struct slice bytes,
 
 void content_job_where(struct content_job *job, uint64_t among, bool unused)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 
 	pthread_mutex_lock(&c->lock);
 	job->pending--;
@@ -358,7 +358,7 @@ void content_job_where(struct content_job *job, uint64_t among, bool unused)
 /* The lock is held. true: the job has something to do. */
 static bool is_due(struct content_job *job, uint64_t now_us)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	bool stuck = now_us >= job->asked_us + STUCK_MS * 1000, late = false;
 
 	for (unsigned i = 0; i < c->nodes_n; i++) {
@@ -377,7 +377,7 @@ static bool is_due(struct content_job *job, uint64_t now_us)
 }
 
 /* Goes on with those that are due, or with all. */
-static void look_at_jobs(struct content *c, bool all)
+static void look_at_jobs(struct fs_content *c, bool all)
 {
 	struct content_job *due[CONTENT_STORES_MAX + CONTENT_LOADS_MAX];
 	uint64_t now_us = clock_mono_us();
@@ -399,7 +399,7 @@ static void look_at_jobs(struct content *c, bool all)
 	}
 }
 
-void content_job_defer(struct content *c)
+void content_job_defer(struct fs_content *c)
 {
 	if (c->closing)
 		return;
@@ -407,7 +407,7 @@ void content_job_defer(struct content *c)
 	hub_timer_set(&c->volume->timers, &c->tick, 0);
 }
 
-void content_keep_ticking(struct content *c)
+void content_keep_ticking(struct fs_content *c)
 {
 	if (c->ticking || c->closing)
 		return;
@@ -417,7 +417,7 @@ void content_keep_ticking(struct content *c)
 
 void content_tick(void *ctx)
 {
-	struct content *c = ctx;
+	struct fs_content *c = ctx;
 
 	content_nodes_learn(c);
 	pthread_mutex_lock(&c->lock);
@@ -445,7 +445,7 @@ int content_job_start(struct content_job *take_job, struct err *e)
 {
 	static const unsigned most[2] = {CONTENT_LOADS_MAX, CONTENT_STORES_MAX};
 	struct content_job *job = take_job;
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	bool stores = job->stores;
 	int rc = 0;
 
@@ -471,7 +471,7 @@ int content_job_start(struct content_job *take_job, struct err *e)
 	return rc;
 }
 
-void content_job_stop(struct content *c)
+void content_job_stop(struct fs_content *c)
 {
 	struct err why = {0};
 

@@ -64,7 +64,7 @@ static bool is_near(const char *address)
 
 /* --- the list --- */
 
-unsigned content_node(struct content *c, uint32_t id)
+unsigned content_node(struct fs_content *c, uint32_t id)
 {
 	unsigned i = 0;
 
@@ -79,7 +79,7 @@ unsigned content_node(struct content *c, uint32_t id)
 	return i;
 }
 
-uint64_t content_members(const struct content *c)
+uint64_t content_members(const struct fs_content *c)
 {
 	uint64_t set = 0;
 
@@ -88,7 +88,7 @@ uint64_t content_members(const struct content *c)
 	return set;
 }
 
-void content_nodes_for_distribution(struct content *c, struct distribution_node *ret_nodes)
+void content_nodes_for_distribution(struct fs_content *c, struct distribution_node *ret_nodes)
 {
 	uint64_t now_us = clock_mono_us();
 
@@ -112,7 +112,7 @@ bool content_node_is_silent(const struct content_node *node, uint64_t now_us)
 	       (node->owes > 0 && now_us > node->silent_us + CONTENT_PATIENCE_MS * 1000);
 }
 
-bool content_any_late(const struct content *c)
+bool content_any_late(const struct fs_content *c)
 {
 	for (unsigned i = 0; i < c->nodes_n; i++) {
 		if (c->nodes[i].late)
@@ -121,13 +121,13 @@ bool content_any_late(const struct content *c)
 	return false;
 }
 
-void content_node_asked(struct content *c, unsigned node)
+void content_node_asked(struct fs_content *c, unsigned node)
 {
 	if (c->nodes[node].owes++ == 0)
 		c->nodes[node].silent_us = clock_mono_us();
 }
 
-void content_node_heard(struct content *c, unsigned node, int status)
+void content_node_heard(struct fs_content *c, unsigned node, int status)
 {
 	struct content_node *at = &c->nodes[node];
 
@@ -144,7 +144,7 @@ void content_node_heard(struct content *c, unsigned node, int status)
 /* --- members --- */
 
 /* Not from a callback of the network, nor with the lock held. */
-static void learn_members(struct content *c, struct slice status)
+static void learn_members(struct fs_content *c, struct slice status)
 {
 	json_t *root = json_loadb((const char *)status.p, status.n, 0, NULL), *member;
 	const json_t *members = json_object_get(root, "members");
@@ -170,7 +170,7 @@ static void learn_members(struct content *c, struct slice status)
 	json_decref(root);
 }
 
-int content_nodes_find(struct content *c, struct err *e)
+int content_nodes_find(struct fs_content *c, struct err *e)
 {
 	struct buf body;
 	int rc;
@@ -195,7 +195,7 @@ int content_nodes_find(struct content *c, struct err *e)
 	return rc;
 }
 
-void content_nodes_learn(struct content *c)
+void content_nodes_learn(struct fs_content *c)
 {
 	struct buf status;
 
@@ -210,7 +210,7 @@ void content_nodes_learn(struct content *c)
 
 static void on_status(void *ctx, int status, struct slice body)
 {
-	struct content *c = ctx;
+	struct fs_content *c = ctx;
 
 	if (status == 0 && content_enter(c)) {
 		pthread_mutex_lock(&c->lock);
@@ -226,12 +226,12 @@ static void on_status(void *ctx, int status, struct slice body)
 /* --- space --- */
 
 struct space_ask {
-	struct content *content;
+	struct fs_content *content;
 	unsigned node;
 };
 
 /* The lock is held. */
-static void take_space(struct content *c, unsigned node, int status, struct slice body)
+static void take_space(struct fs_content *c, unsigned node, int status, struct slice body)
 {
 	struct content_node *at = &c->nodes[node];
 	struct chunk_space space;
@@ -243,7 +243,7 @@ static void take_space(struct content *c, unsigned node, int status, struct slic
 	at->full = space.free_bytes < FULL_BYTES;
 }
 
-static void space_over(struct content *c, unsigned node, int status, struct slice body)
+static void space_over(struct fs_content *c, unsigned node, int status, struct slice body)
 {
 	pthread_mutex_lock(&c->lock);
 	take_space(c, node, status, body);
@@ -266,7 +266,7 @@ static void on_space(void *ctx, int status, struct slice body)
 	space_over(ask.content, ask.node, status, body);
 }
 
-static void ask_space(struct content *c, unsigned node, uint32_t id)
+static void ask_space(struct fs_content *c, unsigned node, uint32_t id)
 {
 	struct chunk_request r = {.verb = CHUNK_SPACE, .id.volume = c->volume_number};
 	struct space_ask *ask = malloc(sizeof *ask);
@@ -287,7 +287,7 @@ static void ask_space(struct content *c, unsigned node, uint32_t id)
 	buf_done(&b);
 }
 
-void content_nodes_refresh(struct content *c)
+void content_nodes_refresh(struct fs_content *c)
 {
 	uint32_t ids[DISTRIBUTION_NODES_MAX];
 	uint64_t now_us = clock_mono_us();

@@ -38,7 +38,7 @@ struct content_node {
 
 struct content_job {
 	struct content_job *prev, *next;
-	struct content *content;
+	struct fs_content *content;
 	atomic_uint refs; /* the lists' until it is over, and one for each request */
 	bool stores, over;
 	bool fresh;	   /* has just become one of those that run */
@@ -70,7 +70,7 @@ struct content_jobs {
 	unsigned n;
 };
 
-struct content {
+struct fs_content {
 	atomic_uint refs;
 	struct volume *volume; /* only inside of content_enter and content_leave */
 	struct client *client;
@@ -100,10 +100,10 @@ struct content {
 	unsigned reported_n;
 };
 
-bool content_enter(struct content *c); /* false: it is being closed */
-void content_leave(struct content *c);
-void content_unref(struct content *c);
-void content_send_given_up(struct content *c); /* the lock must not be held */
+bool content_enter(struct fs_content *c); /* false: it is being closed */
+void content_leave(struct fs_content *c);
+void content_unref(struct fs_content *c);
+void content_send_given_up(struct fs_content *c); /* the lock must not be held */
 
 /* content_job.c */
 /* On failure the job is freed. */
@@ -120,10 +120,10 @@ void content_job_inline(struct content_job *job, int status, struct slice bytes,
 /* Which nodes have copies now. */
 void content_job_where(struct content_job *job, uint64_t among, bool unused);
 /* The lock is held: makes the timer's thread continue all jobs now. */
-void content_job_defer(struct content *c);
-void content_keep_ticking(struct content *c); /* the lock is held */
-void content_job_stop(struct content *c);     /* ends all, with ERR_CLOSED */
-void content_tick(void *ctx);		      /* the timer's */
+void content_job_defer(struct fs_content *c);
+void content_keep_ticking(struct fs_content *c); /* the lock is held */
+void content_job_stop(struct fs_content *c);	 /* ends all, with ERR_CLOSED */
+void content_tick(void *ctx);			 /* the timer's */
 
 /* content_wire.c */
 void content_wire_try(struct content_job *job, unsigned node);
@@ -134,18 +134,18 @@ void content_wire_inline(struct content_job *job);
 void content_wire_report(struct content_job *job, uint32_t node_id);
 
 /* content_nodes.c. The lock is held unless said otherwise. */
-unsigned content_node(struct content *c, uint32_t id); /* DISTRIBUTION_NODES_MAX: too many */
-uint64_t content_members(const struct content *c);
-void content_nodes_for_distribution(struct content *c, struct distribution_node *ret_nodes);
+unsigned content_node(struct fs_content *c, uint32_t id); /* DISTRIBUTION_NODES_MAX: too many */
+uint64_t content_members(const struct fs_content *c);
+void content_nodes_for_distribution(struct fs_content *c, struct distribution_node *ret_nodes);
 bool content_node_is_silent(const struct content_node *node, uint64_t now_us);
-bool content_any_late(const struct content *c);
-void content_node_asked(struct content *c, unsigned node);
-void content_node_heard(struct content *c, unsigned node, int status);
+bool content_any_late(const struct fs_content *c);
+void content_node_asked(struct fs_content *c, unsigned node);
+void content_node_heard(struct fs_content *c, unsigned node, int status);
 /* Not held: asks for members and space, if that was not done a moment ago. */
-void content_nodes_refresh(struct content *c);
+void content_nodes_refresh(struct fs_content *c);
 /* Not held: finds the members; blocks. */
-int content_nodes_find(struct content *c, struct err *e);
+int content_nodes_find(struct fs_content *c, struct err *e);
 /* Not held, nor in a callback of the network: looks at `status`. */
-void content_nodes_learn(struct content *c);
+void content_nodes_learn(struct fs_content *c);
 
 #endif

@@ -84,7 +84,7 @@ static int send(struct rpc_conn *conn, const struct content_job *job, struct sli
 
 void content_wire_try(struct content_job *job, unsigned node)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	struct try *try = malloc(sizeof *try);
 	struct err why = {0};
 	struct buf head;
@@ -119,7 +119,7 @@ void content_wire_try(struct content_job *job, unsigned node)
 /* The nodes with good copies of the chunk, as a set; 0: it does not exist any more. */
 static uint64_t read_where(struct content_job *job, struct slice data, bool *ret_unused)
 {
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	struct rd rd = rd_of(data);
 	struct fs_chunk chunk;
 	uint64_t set = 0;
@@ -210,7 +210,7 @@ static void on_reported(void *ctx, int status, const struct fs_reply *replies, s
 }
 
 /* The lock is held. false: this copy was reported before. */
-static bool is_news(struct content *c, const struct content_job *job, uint32_t node)
+static bool is_news(struct fs_content *c, const struct content_job *job, uint32_t node)
 {
 	struct prng hash = {job->piece.session * 1000003 + job->piece.number * 64 + node};
 	uint64_t key = prng_next(&hash);
@@ -227,7 +227,7 @@ void content_wire_report(struct content_job *job, uint32_t node)
 {
 	struct fs_copy copy = {job->piece.session, job->piece.number, node, FS_COPY_BAD};
 	struct fs_op op = {.verb = FS_COPY};
-	struct content *c = job->content;
+	struct fs_content *c = job->content;
 	struct buf b;
 
 	if (!content_enter(c))

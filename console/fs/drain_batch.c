@@ -12,10 +12,10 @@
 #define TRIES 3 /* of one node for one chunk, if the failure may pass */
 #define BIT(i) (UINT64_C(1) << (i))
 
-struct call {
+struct drain_call {
 	unsigned node;
 	struct chunk_request request;
-	struct item *item;
+	struct drain_item *item;
 	unsigned source; /* of CHUNK_FETCH */
 	struct latch *latch;
 	struct err result;
@@ -23,7 +23,7 @@ struct call {
 };
 
 /* One chunk of a batch, with sets of nodes. */
-struct item {
+struct drain_item {
 	const struct fs_chunk *chunk;
 	uint64_t good;		   /* the other nodes that have a good copy */
 	uint64_t made;		   /* those of them that have just got it */
@@ -32,16 +32,16 @@ struct item {
 	unsigned failures;
 };
 
-struct batch {
-	struct item items[DRAIN_BATCH];
+struct drain_batch {
+	struct drain_item items[DRAIN_BATCH];
 	size_t items_n;
-	struct call calls[DRAIN_BATCH * FS_COPIES_MAX];
+	struct drain_call calls[DRAIN_BATCH * FS_COPIES_MAX];
 	size_t calls_n;
 };
 
 static void on_answer(void *ctx, int status, struct slice body)
 {
-	struct call *c = ctx;
+	struct drain_call *c = ctx;
 
 	if (status)
 		err_set(&c->result, status, "%.*s", (int)(body.n < 300 ? body.n : 300),
@@ -51,13 +51,13 @@ static void on_answer(void *ctx, int status, struct slice body)
 	latch_done(c->latch);
 }
 
-static void call_all(struct drain *d, struct call *calls, size_t n, uint32_t timeout_ms)
+static void call_all(struct drain *d, struct drain_call *calls, size_t n, uint32_t timeout_ms)
 {
 	struct latch latch = LATCH(n);
 	struct buf b;
 
 	buf_init(&b, 1024);
-	for (struct call *c = calls; c < calls + n; c++) {
+	for (struct drain_call *c = calls; c < calls + n; c++) {
 		struct rpc_conn *conn = client_conn(d->o.client, d->ids[c->node]);
 		buf_clear(&b);
 		chunk_request_put(&b, &c->request);
@@ -75,10 +75,10 @@ static void call_all(struct drain *d, struct call *calls, size_t n, uint32_t tim
 
 void drain_probe(struct drain *d)
 {
-	struct call calls[DISTRIBUTION_NODES_MAX];
+	struct drain_call calls[DISTRIBUTION_NODES_MAX];
 
 	for (unsigned i = 0; i < d->nodes_n; i++)
-		calls[i] = (struct call){.node = i, .request.verb = CHUNK_SPACE};
+		calls[i] = (struct drain_call){.node = i, .request.verb = CHUNK_SPACE};
 	call_all(d, calls, d->nodes_n, ASK_MS);
 	for (unsigned i = 0; i < d->nodes_n; i++) {
 		d->nodes[i] = (struct distribution_node){.up = calls[i].result.code == 0 ||
@@ -93,12 +93,12 @@ void drain_probe(struct drain *d)
 void drain_announce(struct drain *d, uint32_t lease_ms)
 {
 	const struct chunk_request r = {.verb = CHUNK_DRAIN, .node = d->o.node, .length = lease_ms};
-	struct call calls[DISTRIBUTION_NODES_MAX];
+	struct drain_call calls[DISTRIBUTION_NODES_MAX];
 	size_t n = 0;
 
 	for (unsigned i = 0; i < d->nodes_n; i++) {
 		if (d->announce_to & BIT(i) && d->nodes[i].up)
-			calls[n++] = (struct call){.node = i, .request = r};
+			calls[n++] = (struct drain_call){.node = i, .request = r};
 	}
 	call_all(d, calls, n, ASK_MS);
 	d->renewed_ms = clock_mono_ms();
@@ -133,22 +133,22 @@ static bool is_silence(int code)
 	return code == ERR_UNREACHABLE || code == ERR_TIMEOUT || code == ERR_CLOSED;
 }
 
-static struct call *add_call(struct batch *b, struct volume *v, struct item *item, unsigned node,
-			     enum chunk_verb verb)
+static struct drain_call *add_call(struct drain_batch *b, struct volume *v, struct drain_item *item,
+				   unsigned node, enum chunk_verb verb)
 {
 	const struct fs_chunk *c = item->chunk;
-	struct call *call = &b->calls[b->calls_n++];
+	struct drain_call *call = &b->calls[b->calls_n++];
 
-	*call = (struct call){.node = node,
-			      .item = item,
-			      .request = {.verb = verb,
-					  .id = {volume_number(v), c->session, c->number},
-					  .length = c->length,
-					  .sum = c->sum}};
+	*call = (struct drain_call){.node = node,
+				    .item = item,
+				    .request = {.verb = verb,
+						.id = {volume_number(v), c->session, c->number},
+						.length = c->length,
+						.sum = c->sum}};
 	return call;
 }
 
-static void run_calls(struct drain *d, struct batch *b)
+static void run_calls(struct drain *d, struct drain_batch *b)
 {
 	bool silence = false;
 
@@ -163,9 +163,9 @@ static void run_calls(struct drain *d, struct batch *b)
 		drain_probe(d);
 }
 
-static struct item item_of(const struct drain *d, const struct fs_chunk *c)
+static struct drain_item item_of(const struct drain *d, const struct fs_chunk *c)
 {
-	struct item item = {.chunk = c, .targets = ~BIT(DRAIN_LEAVING)};
+	struct drain_item item = {.chunk = c, .targets = ~BIT(DRAIN_LEAVING)};
 
 	for (uint32_t k = 0; k < c->nodes_n; k++) {
 		for (unsigned i = DRAIN_LEAVING + 1; i < d->nodes_n; i++) {
@@ -179,17 +179,17 @@ static struct item item_of(const struct drain *d, const struct fs_chunk *c)
 	return item;
 }
 
-static void verify(struct drain *d, struct volume *v, struct batch *b)
+static void verify(struct drain *d, struct volume *v, struct drain_batch *b)
 {
 	b->calls_n = 0;
-	for (struct item *item = b->items; item < b->items + b->items_n; item++) {
+	for (struct drain_item *item = b->items; item < b->items + b->items_n; item++) {
 		for (unsigned i = 0; i < d->nodes_n; i++) {
 			if (item->good & BIT(i))
 				add_call(b, v, item, i, CHUNK_VERIFY);
 		}
 	}
 	run_calls(d, b);
-	for (const struct call *c = b->calls; c < b->calls + b->calls_n; c++) {
+	for (const struct drain_call *c = b->calls; c < b->calls + b->calls_n; c++) {
 		if (c->result.code == 0)
 			continue;
 		c->item->good &= ~BIT(c->node);
@@ -208,7 +208,8 @@ static unsigned wanted(const struct drain *d, const struct volume *v)
 	return others < volume_copies(v) ? others : volume_copies(v);
 }
 
-static void plan_copy(struct drain *d, struct volume *v, struct batch *b, struct item *item)
+static void plan_copy(struct drain *d, struct volume *v, struct drain_batch *b,
+		      struct drain_item *item)
 {
 	uint64_t up = answering(d), kept = item->good & ~d->leaving;
 	int from = distribution_for_read(d->nodes, d->nodes_n, item->sources & up, &d->random);
@@ -217,14 +218,14 @@ static void plan_copy(struct drain *d, struct volume *v, struct batch *b, struct
 
 	if (count(kept) >= wanted(d, v) || from < 0 || to < 0)
 		return;
-	struct call *c = add_call(b, v, item, (unsigned)to, CHUNK_FETCH);
+	struct drain_call *c = add_call(b, v, item, (unsigned)to, CHUNK_FETCH);
 	c->source = (unsigned)from;
 	c->request.node = d->ids[from];
 }
 
-static void take_copy(struct drain *d, const struct call *c)
+static void take_copy(struct drain *d, const struct drain_call *c)
 {
-	struct item *item = c->item;
+	struct drain_item *item = c->item;
 	int code = c->result.code;
 
 	if (code == 0) {
@@ -244,7 +245,7 @@ static void take_copy(struct drain *d, const struct call *c)
 
 /* Each round makes one more copy of every chunk that needs one. A failure costs a source or, in the
  * end, a target, so the rounds end. */
-static void copy(struct drain *d, struct volume *v, struct batch *b)
+static void copy(struct drain *d, struct volume *v, struct drain_batch *b)
 {
 	for (;;) {
 		b->calls_n = 0;
@@ -274,8 +275,8 @@ int drain_record(struct volume *v, const struct buf *copies, uint32_t flags, str
 	return rc;
 }
 
-static void put_copies(struct buf *b, const struct drain *d, const struct item *item, uint64_t set,
-		       enum fs_copy_state state)
+static void put_copies(struct buf *b, const struct drain *d, const struct drain_item *item,
+		       uint64_t set, enum fs_copy_state state)
 {
 	for (unsigned i = 0; i < d->nodes_n; i++) {
 		if (set & BIT(i))
@@ -286,13 +287,13 @@ static void put_copies(struct buf *b, const struct drain *d, const struct item *
 
 /* The leaving node's copy is given up as in any move (FS_COPY_BAD with FS_SPARE). Otherwise a node
  * might count it, and drop its own new copy as one too many. */
-static int record(struct drain *d, struct volume *v, const struct batch *b, struct err *e)
+static int record(struct drain *d, struct volume *v, const struct drain_batch *b, struct err *e)
 {
 	struct buf found, moved;
 
 	buf_init(&found, FS_REQUEST_BYTES_MAX);
 	buf_init(&moved, FS_REQUEST_BYTES_MAX);
-	for (const struct item *item = b->items; item < b->items + b->items_n; item++) {
+	for (const struct drain_item *item = b->items; item < b->items + b->items_n; item++) {
 		bool crowded =
 			item->made && item->chunk->nodes_n + count(item->made) > FS_COPIES_MAX;
 		put_copies(&found, d, item, item->damaged, FS_COPY_BAD);
@@ -315,7 +316,7 @@ static int record(struct drain *d, struct volume *v, const struct batch *b, stru
 int drain_batch(struct drain *d, struct volume *v, struct drain_volume *result,
 		const struct fs_chunk *chunks, size_t n, struct err *e)
 {
-	struct batch *b = calloc(1, sizeof *b);
+	struct drain_batch *b = calloc(1, sizeof *b);
 	bool moves = d->nodes[DRAIN_LEAVING].up;
 
 	if (!b)
@@ -326,7 +327,7 @@ int drain_batch(struct drain *d, struct volume *v, struct drain_volume *result,
 		verify(d, v, b);
 	if (moves && !d->o.dry_run)
 		copy(d, v, b);
-	for (const struct item *item = b->items; item < b->items + n; item++) {
+	for (const struct drain_item *item = b->items; item < b->items + n; item++) {
 		const struct drain_id id = {item->chunk->session, item->chunk->number};
 		if (moves && d->o.dry_run)
 			continue;

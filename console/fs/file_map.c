@@ -93,7 +93,7 @@ static int piece_at(struct volume *v, const struct fs_attr *file, uint64_t offse
 	return rc;
 }
 
-int file_map_reload(struct volume *v, struct content *c, const struct fs_attr *file,
+int file_map_reload(struct volume *v, struct fs_content *c, const struct fs_attr *file,
 		    const struct fs_piece *piece, uint8_t *to, struct err *e)
 {
 	struct fs_piece missing = *piece, now;

@@ -24,7 +24,7 @@ int file_map_each(struct volume *v, struct fs_reply page, fs_piece_taken *take, 
 /* For a piece whose load has failed with ERR_NOT_FOUND in *e: reads its bytes from the chunks that
  * compaction has moved them to. Returns the same error if they were not moved, so the chunk is
  * lost, and those of file_map_each if `file` is no longer the current version. */
-int file_map_reload(struct volume *v, struct content *c, const struct fs_attr *file,
+int file_map_reload(struct volume *v, struct fs_content *c, const struct fs_attr *file,
 		    const struct fs_piece *piece, uint8_t *to, struct err *e);
 
 #endif

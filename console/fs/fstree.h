@@ -46,7 +46,8 @@ struct fstree_count {
 
 struct fstree {
 	struct volume *volume;
-	struct content *content; /* the same volume's; fstree_remove and fstree_usage need none */
+	struct fs_content
+		*content; /* the same volume's; fstree_remove and fstree_usage need none */
 	unsigned flags;
 	/* About every FSTREE_PROGRESS_MS. false: stop, with ERR_CLOSED. May be NULL. */
 	bool (*progress)(void *ctx, const struct fstree_count *count);

@@ -394,7 +394,7 @@ void volume_stop(struct volume *v)
 
 /* --- the blocking form --- */
 
-struct waiter {
+struct volume_waiter {
 	struct latch latch;
 	int status;
 	struct buf *body;
@@ -403,7 +403,7 @@ struct waiter {
 };
 
 /* Keeps the replies, with what they point to. */
-static int keep(struct waiter *w, const struct fs_reply *replies, size_t n)
+static int keep(struct volume_waiter *w, const struct fs_reply *replies, size_t n)
 {
 	size_t bytes = 0;
 
@@ -425,7 +425,7 @@ static int keep(struct waiter *w, const struct fs_reply *replies, size_t n)
 static void wait_over(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		      const struct err *why)
 {
-	struct waiter *w = ctx;
+	struct volume_waiter *w = ctx;
 
 	w->status = status;
 	if (status == 0)
@@ -438,7 +438,7 @@ static void wait_over(void *ctx, int status, const struct fs_reply *replies, siz
 int volume_ask(struct volume *v, const struct fs_op *ops, size_t n, unsigned flags,
 	       struct buf *body, struct fs_reply *ret_replies, struct err *e)
 {
-	struct waiter w = {.latch = LATCH(1), .body = body, .replies = ret_replies, .e = e};
+	struct volume_waiter w = {.latch = LATCH(1), .body = body, .replies = ret_replies, .e = e};
 	int rc = volume_start(v, ops, n, flags, wait_over, &w, e);
 
 	if (rc)

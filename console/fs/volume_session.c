@@ -42,7 +42,7 @@ static void errand_over(struct volume *v, struct volume_errand *errand, int code
 
 /* --- the session --- */
 
-struct session {
+struct session_info {
 	uint64_t number; /* 0: none */
 	uint64_t confirmed_ms;
 	struct err read_only;
@@ -79,7 +79,7 @@ static int ask_one(struct volume *v, const struct fs_op *op, struct fs_reply *re
 	return rc;
 }
 
-static int join(struct volume *v, enum fs_verb verb, struct session *s, struct err *e)
+static int join(struct volume *v, enum fs_verb verb, struct session_info *s, struct err *e)
 {
 	uint64_t sent_ms = clock_boot_ms();
 	char host[256] = "";
@@ -106,7 +106,7 @@ static int join(struct volume *v, enum fs_verb verb, struct session *s, struct e
 }
 
 /* Sets s->number to 0 if the session has ended. */
-static int confirm(struct volume *v, struct session *s, struct err *e)
+static int confirm(struct volume *v, struct session_info *s, struct err *e)
 {
 	struct fs_op op = {.verb = FS_BEAT, .session = s->number};
 	struct fs_reply reply;
@@ -120,7 +120,7 @@ static int confirm(struct volume *v, struct session *s, struct err *e)
 
 /* Keeps the session if it exists. Otherwise opens the best one that the user may have. A change of
  * the user's role counts as the end of the session. */
-static int renew(struct volume *v, struct session *s, struct err *e)
+static int renew(struct volume *v, struct session_info *s, struct err *e)
 {
 	int rc = s->number ? confirm(v, s, e) : 0;
 
@@ -143,7 +143,7 @@ static int renew(struct volume *v, struct session *s, struct err *e)
 /* The lock must be held, and `joining` taken; the lock is not held during the request. */
 static int run_joining(struct volume *v, struct err *e)
 {
-	struct session s = {.number = v->session, .read_only = v->read_only};
+	struct session_info s = {.number = v->session, .read_only = v->read_only};
 	struct err why = {0};
 
 	v->doubted = false;

@@ -12,7 +12,7 @@
 #define WARN_MS 3600000
 #define FRAME_BYTES_MAX (2u << 20)
 
-struct files {
+struct credential_files {
 	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
 	char authority[CERT_CHAIN_MAX], certificate[CERT_CHAIN_MAX];
 	struct cert_info info;
@@ -47,7 +47,7 @@ static bool files_changed(struct credentials *c)
 	return changed;
 }
 
-static int read_files(const struct credentials *c, struct files *f, struct err *e)
+static int read_files(const struct credentials *c, struct credential_files *f, struct err *e)
 {
 	int rc = key_load(c->conf->user_key, f->secret, f->key, e);
 
@@ -59,7 +59,7 @@ static int read_files(const struct credentials *c, struct files *f, struct err *
 	return rc ? rc : cert_read(f->certificate, &f->info, e);
 }
 
-static int issue(const struct cluster_conf *conf, const struct files *f, char *ret_pem)
+static int issue(const struct cluster_conf *conf, const struct credential_files *f, char *ret_pem)
 {
 	struct cert_request r = {.kind = LINK_USER, .for_s = CERT_S};
 	uint8_t authority[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
@@ -76,7 +76,7 @@ static int issue(const struct cluster_conf *conf, const struct files *f, char *r
 }
 
 /* Replaces the certificate in *f, or warns. Its file may be read-only, as in Kubernetes. */
-static void renew(const struct cluster_conf *conf, struct files *f)
+static void renew(const struct cluster_conf *conf, struct credential_files *f)
 {
 	static struct log_limit warned;
 	const struct cert_demand d = {.authorities = f->authority,
@@ -110,7 +110,7 @@ static bool trust_nobody(void *ctx, struct link_identity *claimed, enum link_pur
 	return false;
 }
 
-static int use(struct credentials *c, const struct files *f, struct err *e)
+static int use(struct credentials *c, const struct credential_files *f, struct err *e)
 {
 	struct hub_options o = {.cluster_id = c->conf->id,
 				.self.kind = LINK_USER,
@@ -136,7 +136,7 @@ static bool is_due(uint64_t until_s)
 
 static int load(struct credentials *c, struct err *e)
 {
-	struct files f = {0};
+	struct credential_files f = {0};
 	int rc = read_files(c, &f, e);
 
 	c->retry_ms = clock_mono_ms() + RETRY_MS;

@@ -20,7 +20,7 @@
 #define ARGUMENTS_BYTES_MAX 65536
 #define REQUEST_MS (HANDOVER_MS + 5000)
 
-struct result {
+struct handover_result {
 	int32_t pid;
 	union {
 		char text[ERR_TEXT_MAX];
@@ -33,7 +33,7 @@ static int report_fd = -1;
 /* A receiver that has gone needs no result. */
 static void send_result(int fd, struct successor s, const char *text)
 {
-	struct result r = {.pid = s.pid};
+	struct handover_result r = {.pid = s.pid};
 
 	if (s.pid)
 		r.takes_connections = s.takes_connections;
@@ -52,7 +52,7 @@ static bool is_readable(int fd, uint64_t until_ms)
 
 static int receive_result(int fd, struct successor *ret_successor, struct err *e)
 {
-	struct result r = {0};
+	struct handover_result r = {0};
 
 	if (!is_readable(fd, clock_mono_ms() + HANDOVER_MS))
 		return err_set(e, ERR_TIMEOUT, "the new process was not ready within %d s",
@@ -77,7 +77,7 @@ bool handover_init(void)
 	return report_fd >= 0;
 }
 
-void handover_report(const struct transfer *t, const struct err *failure)
+void handover_report(const struct proxy_transfer *t, const struct err *failure)
 {
 	send_result(report_fd, (struct successor){failure ? 0 : getpid(), t->inherited},
 		    failure ? failure->text : "");
@@ -89,7 +89,7 @@ void handover_report(const struct transfer *t, const struct err *failure)
 
 struct launch {
 	const char *program;
-	const struct transfer *transfer;
+	const struct proxy_transfer *transfer;
 	struct buf arguments;
 	const char **argv, **envp;
 	char report[64];
@@ -152,7 +152,7 @@ static int spawn(const struct launch *c, const struct listeners *l, int fd, stru
 	_exit(127);
 }
 
-int handover_start(const struct listeners *l, const struct transfer *t,
+int handover_start(const struct listeners *l, const struct proxy_transfer *t,
 		   struct successor *ret_successor, struct err *e)
 {
 	/* Unlike /proc/self/exe, this path follows a symbolic link that was changed since. */

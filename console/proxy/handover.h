@@ -37,10 +37,10 @@ struct successor {
  * blocked. Returns whether it is a successor. */
 bool handover_init(void);
 /* A successor reports that it is ready (NULL), or why not. */
-void handover_report(const struct transfer *t, const struct err *failure);
+void handover_report(const struct proxy_transfer *t, const struct err *failure);
 
 /* Returns when a successor is ready. After a failure there is none. */
-int handover_start(const struct listeners *l, const struct transfer *t,
+int handover_start(const struct listeners *l, const struct proxy_transfer *t,
 		   struct successor *ret_successor, struct err *e);
 /* Tells the signal's sender, if it waits for that. `failure` counts if `successor` is 0. */
 void handover_respond(pid_t sender, pid_t successor, const struct err *failure);

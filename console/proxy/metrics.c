@@ -15,7 +15,7 @@
 
 struct metrics {
 	struct MHD_Daemon *daemon;
-	struct watch *watch;
+	struct proxy_watch *watch;
 	const struct proxy_counters *counters;
 };
 
@@ -159,7 +159,7 @@ static void *run(void *ctx)
 	return NULL;
 }
 
-int proxy_metrics_start(int listener, struct watch *w, const struct proxy_counters *c,
+int proxy_metrics_start(int listener, struct proxy_watch *w, const struct proxy_counters *c,
 			struct err *e)
 {
 	struct metrics *m = malloc(sizeof *m);

@@ -11,7 +11,7 @@
 
 /* Takes the listener, which must be non-blocking. Once c->draining is set, the listener is closed
  * but not shut down, since a successor may share it. */
-int proxy_metrics_start(int listener, struct watch *w, const struct proxy_counters *c,
+int proxy_metrics_start(int listener, struct proxy_watch *w, const struct proxy_counters *c,
 			struct err *e);
 
 #endif

@@ -20,14 +20,14 @@
 
 struct dial {
 	struct dial *next;
-	struct nodes *all;
+	struct proxy_nodes *all;
 	struct watch_node node;
 	uint64_t begun_ms;
 	struct backend *backend; /* NULL: it has failed */
 	struct err e;
 };
 
-struct proxy_node *nodes_find(struct nodes *all, uint32_t id)
+struct proxy_node *nodes_find(struct proxy_nodes *all, uint32_t id)
 {
 	for (uint32_t i = 0; i < all->view.nodes_n; i++)
 		if (all->of[i].seen.id == id)
@@ -45,7 +45,7 @@ static bool is_serving(const struct proxy_node *node)
 static void *run_dial(void *dial)
 {
 	struct dial *d = dial;
-	struct nodes *all = d->all;
+	struct proxy_nodes *all = d->all;
 	uint8_t secret[LINK_SECRET_BYTES];
 
 	watch_secret(all->watch, secret);
@@ -59,7 +59,7 @@ static void *run_dial(void *dial)
 	return NULL;
 }
 
-static void start_dial(struct nodes *all, struct proxy_node *node)
+static void start_dial(struct proxy_nodes *all, struct proxy_node *node)
 {
 	struct dial *d = malloc(sizeof *d);
 	pthread_t thread;
@@ -75,7 +75,7 @@ static void start_dial(struct nodes *all, struct proxy_node *node)
 	node->dials_n++;
 }
 
-static void keep(struct nodes *all, struct backend *take_backend)
+static void keep(struct proxy_nodes *all, struct backend *take_backend)
 {
 	struct proxy_node *node = nodes_find(all, take_backend->node);
 
@@ -90,7 +90,7 @@ static void keep(struct nodes *all, struct backend *take_backend)
 	node->spare_n++;
 }
 
-static void close_unusable(const struct nodes *all, struct proxy_node *node)
+static void close_unusable(const struct proxy_nodes *all, struct proxy_node *node)
 {
 	for (struct backend **at = &node->spare, *b; (b = *at);) {
 		if (is_serving(node) && !b->endpoint.hung_up && b->legacy == node->seen.legacy &&
@@ -104,7 +104,7 @@ static void close_unusable(const struct nodes *all, struct proxy_node *node)
 	}
 }
 
-struct backend *nodes_take(struct nodes *all, struct proxy_node *node)
+struct backend *nodes_take(struct proxy_nodes *all, struct proxy_node *node)
 {
 	close_unusable(all, node);
 	struct backend *b = node->spare;
@@ -117,14 +117,14 @@ struct backend *nodes_take(struct nodes *all, struct proxy_node *node)
 	return b;
 }
 
-void nodes_release(struct nodes *all, struct backend *take_backend)
+void nodes_release(struct proxy_nodes *all, struct backend *take_backend)
 {
 	backend_send(take_backend, &(struct relay_message){.kind = RELAY_RELEASE});
 	take_backend->released = true;
 	keep(all, take_backend);
 }
 
-void nodes_blame(struct nodes *all, uint32_t id, const char *why)
+void nodes_blame(struct proxy_nodes *all, uint32_t id, const char *why)
 {
 	static struct log_limit limit;
 	struct proxy_node *node = nodes_find(all, id);
@@ -141,7 +141,7 @@ void nodes_blame(struct nodes *all, uint32_t id, const char *why)
 			 (unsigned long long)left_out);
 }
 
-static void take_dial(struct nodes *all, struct dial *d)
+static void take_dial(struct proxy_nodes *all, struct dial *d)
 {
 	struct proxy_node *node = nodes_find(all, d->node.id);
 
@@ -163,7 +163,7 @@ static void take_dial(struct nodes *all, struct dial *d)
 		nodes_blame(all, d->node.id, d->e.text);
 }
 
-static void take_view(struct nodes *all)
+static void take_view(struct proxy_nodes *all)
 {
 	struct proxy_node before[CONF_NODES_MAX];
 	uint32_t before_n = all->view.nodes_n;
@@ -182,7 +182,7 @@ static void take_view(struct nodes *all)
 	}
 }
 
-void nodes_update(struct nodes *all)
+void nodes_update(struct proxy_nodes *all)
 {
 	take_view(all);
 	for (struct dial *d = atomic_exchange(&all->dialed, NULL), *next; d; d = next) {
@@ -205,7 +205,7 @@ static unsigned rank_of(const struct proxy_node *node, unsigned group)
 	return 4 * node->seen.state + 2 * node->seen.legacy + !leads;
 }
 
-struct proxy_node *nodes_choose(struct nodes *all, unsigned group, bool legacy_will_do)
+struct proxy_node *nodes_choose(struct proxy_nodes *all, unsigned group, bool legacy_will_do)
 {
 	struct proxy_node *best = NULL;
 
@@ -217,7 +217,7 @@ struct proxy_node *nodes_choose(struct nodes *all, unsigned group, bool legacy_w
 	return best;
 }
 
-struct proxy_node *nodes_choose_better(struct nodes *all, unsigned group, uint32_t id)
+struct proxy_node *nodes_choose_better(struct proxy_nodes *all, unsigned group, uint32_t id)
 {
 	const struct proxy_node *now = nodes_find(all, id);
 	struct proxy_node *best = nodes_choose(all, group, false);
@@ -227,12 +227,12 @@ struct proxy_node *nodes_choose_better(struct nodes *all, unsigned group, uint32
 	return !now || rank_of(best, group) < rank_of(now, group) ? best : NULL;
 }
 
-static uint64_t state_age_ms(const struct nodes *all, const struct proxy_node *node)
+static uint64_t state_age_ms(const struct proxy_nodes *all, const struct proxy_node *node)
 {
 	return clock_elapsed(node->seen.since_ms, all->now_ms);
 }
 
-bool nodes_has_failed(struct nodes *all, uint32_t id, bool waiting)
+bool nodes_has_failed(struct proxy_nodes *all, uint32_t id, bool waiting)
 {
 	const struct proxy_node *node = nodes_find(all, id);
 
@@ -251,7 +251,7 @@ bool nodes_has_failed(struct nodes *all, uint32_t id, bool waiting)
 	return state != WATCH_LEADERLESS && for_ms >= SILENT_MS && nodes_are_hopeless(all);
 }
 
-bool nodes_are_hopeless(const struct nodes *all)
+bool nodes_are_hopeless(const struct proxy_nodes *all)
 {
 	unsigned serving_n = 0, refusing_n = 0;
 

@@ -24,10 +24,10 @@ struct proxy_node {
 	struct backend *spare;
 };
 
-struct nodes {
+struct proxy_nodes {
 	/* The owner sets these, and leaves the rest zero. */
 	const struct cluster_conf *conf;
-	struct watch *watch;
+	struct proxy_watch *watch;
 	int epoll;
 	int wake; /* an eventfd, written when a dial has ended */
 	uint64_t now_ms;
@@ -41,24 +41,24 @@ struct nodes {
 
 /* Takes in the current view and the dials that have ended, and closes old spare connections.
  * Pointers to nodes are valid until the next call. */
-void nodes_update(struct nodes *all);
-struct proxy_node *nodes_find(struct nodes *all, uint32_t id); /* NULL: not a member */
+void nodes_update(struct proxy_nodes *all);
+struct proxy_node *nodes_find(struct proxy_nodes *all, uint32_t id); /* NULL: not a member */
 
 /* The best node for a session whose database is in `group`, or 0. NULL: none can be used now. */
-struct proxy_node *nodes_choose(struct nodes *all, unsigned group, bool legacy_will_do);
+struct proxy_node *nodes_choose(struct proxy_nodes *all, unsigned group, bool legacy_will_do);
 /* The same, but NULL unless that node is ready, and better than the node `id`. */
-struct proxy_node *nodes_choose_better(struct nodes *all, unsigned group, uint32_t id);
+struct proxy_node *nodes_choose_better(struct proxy_nodes *all, unsigned group, uint32_t id);
 /* Has this node been unable to serve for so long that its sessions should be given up there? A
  * session that is not waiting for it can afford more patience. */
-bool nodes_has_failed(struct nodes *all, uint32_t id, bool waiting);
+bool nodes_has_failed(struct proxy_nodes *all, uint32_t id, bool waiting);
 /* Is there no point in waiting for a node? */
-bool nodes_are_hopeless(const struct nodes *all);
+bool nodes_are_hopeless(const struct proxy_nodes *all);
 
 /* NULL: a connection is being made; try again after nodes_update(). */
-struct backend *nodes_take(struct nodes *all, struct proxy_node *node);
+struct backend *nodes_take(struct proxy_nodes *all, struct proxy_node *node);
 /* Ends the connection's session, and keeps it for another. */
-void nodes_release(struct nodes *all, struct backend *take_backend);
+void nodes_release(struct proxy_nodes *all, struct backend *take_backend);
 /* Avoids the node for a moment, since the view may not show its problem yet. */
-void nodes_blame(struct nodes *all, uint32_t id, const char *why);
+void nodes_blame(struct proxy_nodes *all, uint32_t id, const char *why);
 
 #endif

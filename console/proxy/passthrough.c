@@ -30,7 +30,7 @@ static void consume(struct backend *b, const struct whole_packet *p)
 }
 
 static void pass_login_packet(struct passthrough *t, struct proxy_client *c,
-			      const struct whole_packet *p, struct nodes *nodes)
+			      const struct whole_packet *p, struct proxy_nodes *nodes)
 {
 	struct buf packet;
 
@@ -44,7 +44,7 @@ static void pass_login_packet(struct passthrough *t, struct proxy_client *c,
 }
 
 static bool from_node(struct passthrough *t, struct proxy_client *c, struct backend *b,
-		      struct nodes *nodes)
+		      struct proxy_nodes *nodes)
 {
 	uint8_t data[PROXY_READ_BYTES];
 	struct whole_packet p;
@@ -67,7 +67,7 @@ static bool from_node(struct passthrough *t, struct proxy_client *c, struct back
 	return true;
 }
 
-static void start_probe(struct passthrough *t, const struct backend *b, struct nodes *nodes,
+static void start_probe(struct passthrough *t, const struct backend *b, struct proxy_nodes *nodes,
 			struct slice user)
 {
 	static const uint8_t wrong[PACKET_SALT_BYTES];
@@ -88,7 +88,7 @@ static void start_probe(struct passthrough *t, const struct backend *b, struct n
 
 /* false: that is not known yet, or the client has been refused. */
 static bool needs_password(struct passthrough *t, struct proxy_client *c, const struct backend *b,
-			   struct nodes *nodes, struct slice user)
+			   struct proxy_nodes *nodes, struct slice user)
 {
 	struct whole_packet p;
 	struct slice text;
@@ -124,7 +124,7 @@ static bool names_user(const struct passthrough *t, const struct whole_packet *p
 }
 
 static bool from_client(struct passthrough *t, struct proxy_client *c, struct backend *b,
-			struct nodes *nodes)
+			struct proxy_nodes *nodes)
 {
 	struct whole_packet p;
 	struct slice user;
@@ -147,7 +147,7 @@ static bool from_client(struct passthrough *t, struct proxy_client *c, struct ba
 }
 
 bool passthrough_step(struct passthrough *t, struct proxy_client *c, struct backend *b,
-		      struct nodes *nodes)
+		      struct proxy_nodes *nodes)
 {
 	bool responded = !endpoint_is_blocked(&c->endpoint) && from_node(t, c, b, nodes);
 

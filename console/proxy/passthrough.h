@@ -24,7 +24,7 @@ struct passthrough {
 
 /* Does a bounded amount of work. true: there may be more. At the end the client is `closing`. */
 bool passthrough_step(struct passthrough *t, struct proxy_client *c, struct backend *b,
-		      struct nodes *nodes);
+		      struct proxy_nodes *nodes);
 void passthrough_done(struct passthrough *t);
 
 #endif

@@ -15,13 +15,13 @@
 #define PART "proxy"
 #define REACH_MS 5000
 
-struct process {
+struct proxy_process {
 	struct process_options o;
 	struct listeners listeners;
-	struct transfer transfer;
+	struct proxy_transfer transfer;
 	char addresses[CONF_ADDRESS_MAX + CONF_TEXT_MAX + 2];
 	struct proxy_counters counters;
-	struct watch_options watching;
+	struct proxy_watch_options watching;
 	struct serve_options serving;
 	struct serve *serve;
 	bool is_successor, draining;
@@ -50,7 +50,7 @@ static void prepare(sigset_t *ret_signals)
 
 /* A first process starts while the cluster is down, but a successor with a wrong cluster file must
  * not replace a proxy that works. */
-static int await_node(struct watch *watch, struct err *e)
+static int await_node(struct proxy_watch *watch, struct err *e)
 {
 	struct watch_view view;
 
@@ -75,7 +75,7 @@ static int write_pid(const char *path, pid_t pid, struct err *e)
 
 static void *run_loop(void *ctx)
 {
-	const struct process *p = ctx;
+	const struct proxy_process *p = ctx;
 
 	serve_run(p->serve);
 	watch_leave(p->serving.watch);
@@ -83,7 +83,7 @@ static void *run_loop(void *ctx)
 	_exit(0);
 }
 
-static int start(struct process *p, struct err *e)
+static int start(struct proxy_process *p, struct err *e)
 {
 	const struct conf_proxy *s = p->o.settings;
 	const int *fds = p->listeners.fds;
@@ -96,11 +96,11 @@ static int start(struct process *p, struct err *e)
 		return rc;
 	snprintf(p->addresses, sizeof p->addresses, "%s%s%s", tcp ? s->listen : "",
 		 tcp && s->socket[0] ? ", " : "", s->socket);
-	p->watching = (struct watch_options){.conf = p->o.conf,
-					     .settings = s,
-					     .members_path = p->o.members_path,
-					     .listen = p->addresses,
-					     .counters = &p->counters};
+	p->watching = (struct proxy_watch_options){.conf = p->o.conf,
+						   .settings = s,
+						   .members_path = p->o.members_path,
+						   .listen = p->addresses,
+						   .counters = &p->counters};
 	p->serving = (struct serve_options){.conf = p->o.conf,
 					    .replays = !s->no_replay,
 					    .counters = &p->counters,
@@ -123,7 +123,7 @@ static int start(struct process *p, struct err *e)
 }
 
 /* The process may end at any time from here on. */
-static void drain(struct process *p)
+static void drain(struct proxy_process *p)
 {
 	log_info(PART, "draining %llu connections for up to %u ms, pid %d",
 		 (unsigned long long)p->counters.clients, p->o.settings->drain_ms, (int)getpid());
@@ -132,7 +132,7 @@ static void drain(struct process *p)
 }
 
 /* Here too. */
-static void pass_on(struct process *p)
+static void pass_on(struct proxy_process *p)
 {
 	log_info(PART, "passing %llu connections on, pid %d",
 		 (unsigned long long)p->counters.clients, (int)getpid());
@@ -140,7 +140,7 @@ static void pass_on(struct process *p)
 	serve_pass_on(p->serve);
 }
 
-static void replace(struct process *p, pid_t sender)
+static void replace(struct proxy_process *p, pid_t sender)
 {
 	struct err e = {0};
 	struct successor successor = {0};
@@ -171,7 +171,7 @@ static void replace(struct process *p, pid_t sender)
 		drain(p);
 }
 
-static void stop(struct process *p)
+static void stop(struct proxy_process *p)
 {
 	/* The files of a replaced process are its successor's. */
 	if (!p->draining) {
@@ -184,7 +184,7 @@ static void stop(struct process *p)
 
 int process_run(const struct process_options *o, struct err *e)
 {
-	static struct process p; /* other threads use it until the process ends */
+	static struct proxy_process p; /* other threads use it until the process ends */
 	sigset_t signals;
 	siginfo_t info;
 

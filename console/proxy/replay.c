@@ -4,33 +4,33 @@
 
 #define KEEP_BYTES 4096
 
-void replay_init(struct replay *r, struct replays *all, struct items *items)
+void replay_init(struct proxy_replay *r, struct replays *all, struct state_items *items)
 {
-	*r = (struct replay){.all = all, .items = items};
+	*r = (struct proxy_replay){.all = all, .items = items};
 	buf_init(&r->log, REPLAY_LOG_BYTES_MAX);
 	buf_init(&r->changes, RELAY_BYTES_MAX + REPLAY_LOG_BYTES_MAX);
 }
 
-static void count_bytes(struct replay *r)
+static void count_bytes(struct proxy_replay *r)
 {
 	r->all->log_bytes -= r->counted_bytes;
 	r->counted_bytes = r->log.len + r->changes.len;
 	r->all->log_bytes += r->counted_bytes;
 }
 
-static void set_awaited(struct replay *r, bool awaited)
+static void set_awaited(struct proxy_replay *r, bool awaited)
 {
 	r->all->awaited_n = r->all->awaited_n - r->awaited + awaited;
 	r->awaited = awaited;
 }
 
-static void drop_parts(struct replay *r)
+static void drop_parts(struct proxy_replay *r)
 {
 	XXH3_freeState(r->parts);
 	r->parts = NULL;
 }
 
-void replay_done(struct replay *r)
+void replay_done(struct proxy_replay *r)
 {
 	buf_done(&r->log);
 	buf_done(&r->changes);
@@ -38,7 +38,7 @@ void replay_done(struct replay *r)
 	replay_interrupt(r);
 }
 
-void replay_interrupt(struct replay *r)
+void replay_interrupt(struct proxy_replay *r)
 {
 	drop_parts(r);
 	r->phase = REPLAY_OFF;
@@ -48,7 +48,7 @@ void replay_interrupt(struct replay *r)
 /* --- the log --- */
 
 /* Makes the present the checkpoint. If that fails, so does the next replay_update_items(). */
-static void empty_log(struct replay *r)
+static void empty_log(struct proxy_replay *r)
 {
 	if (!r->log.len && !r->changes.len && buf_ok(&r->log))
 		return;
@@ -61,14 +61,14 @@ static void empty_log(struct replay *r)
 	set_awaited(r, false);
 }
 
-void replay_prevent(struct replay *r, enum replay_failure obstacle)
+void replay_prevent(struct proxy_replay *r, enum replay_failure obstacle)
 {
 	if (!r->obstacle)
 		r->obstacle = obstacle;
 	empty_log(r);
 }
 
-static void check_bounds(struct replay *r)
+static void check_bounds(struct proxy_replay *r)
 {
 	count_bytes(r);
 	if (!buf_ok(&r->log) || r->counted_bytes > REPLAY_LOG_BYTES_MAX ||
@@ -76,7 +76,7 @@ static void check_bounds(struct replay *r)
 		replay_prevent(r, REPLAY_TOO_LARGE);
 }
 
-bool replay_update_items(struct replay *r, struct slice changes)
+bool replay_update_items(struct proxy_replay *r, struct slice changes)
 {
 	if (!r->log.len)
 		return buf_ok(&r->changes) && items_update(r->items, changes);
@@ -87,9 +87,9 @@ bool replay_update_items(struct replay *r, struct slice changes)
 	return buf_ok(&r->changes);
 }
 
-bool replay_put_items(const struct replay *r, struct buf *b)
+bool replay_put_items(const struct proxy_replay *r, struct buf *b)
 {
-	struct items present = {0};
+	struct state_items present = {0};
 
 	items_put(r->items, b);
 	if (!r->changes.len || !buf_ok(b))
@@ -102,7 +102,7 @@ bool replay_put_items(const struct replay *r, struct buf *b)
 	return ok && buf_ok(b);
 }
 
-void replay_note_part(struct replay *r, struct slice part)
+void replay_note_part(struct proxy_replay *r, struct slice part)
 {
 	if (!replay_is_possible(r))
 		return;
@@ -117,7 +117,7 @@ void replay_note_part(struct replay *r, struct slice part)
 }
 
 /* It does not depend on where the response was divided. */
-static XXH128_hash_t take_digest(struct replay *r, struct slice rest)
+static XXH128_hash_t take_digest(struct proxy_replay *r, struct slice rest)
 {
 	if (!r->parts)
 		return XXH3_128bits_withSeed(rest.p, rest.n, r->all->seed);
@@ -136,7 +136,7 @@ static enum replay_failure obstacle_of(enum relay_replay verdict)
 }
 
 /* Counts a lost transaction that is not replayed, once. */
-static void give_up(struct replay *r)
+static void give_up(struct proxy_replay *r)
 {
 	static struct log_limit limit;
 	uint64_t left_out;
@@ -153,7 +153,7 @@ static void give_up(struct replay *r)
 			 replay_failure_name(r->obstacle), (unsigned long long)left_out);
 }
 
-static void end_transaction(struct replay *r)
+static void end_transaction(struct proxy_replay *r)
 {
 	empty_log(r);
 	r->result_bytes = 0;
@@ -163,8 +163,8 @@ static void end_transaction(struct replay *r)
 }
 
 /* A command in the log is its digest as two u64, and the values and packets as byte strings. */
-void replay_note_command(struct replay *r, const struct relay_message *done, struct slice packets,
-			 struct slice response)
+void replay_note_command(struct proxy_replay *r, const struct relay_message *done,
+			 struct slice packets, struct slice response)
 {
 	if (done->replay == RELAY_REPLAY_KEEP && replay_is_possible(r)) {
 		XXH128_hash_t digest = take_digest(r, response);
@@ -187,7 +187,7 @@ void replay_note_command(struct replay *r, const struct relay_message *done, str
 
 /* --- running it again --- */
 
-void replay_resumed(struct replay *r, const struct relay_message *done, struct buf *out)
+void replay_resumed(struct proxy_replay *r, const struct relay_message *done, struct buf *out)
 {
 	struct buf items;
 
@@ -211,7 +211,7 @@ void replay_resumed(struct replay *r, const struct relay_message *done, struct b
 	buf_done(&items);
 }
 
-static void put_next(struct replay *r, struct buf *out)
+static void put_next(struct proxy_replay *r, struct buf *out)
 {
 	struct rd rd = rd_of(slice_from(buf_slice(&r->log), r->next));
 
@@ -231,8 +231,8 @@ static void put_next(struct replay *r, struct buf *out)
 	r->next = r->log.len - rd_left(&rd);
 }
 
-bool replay_continue(struct replay *r, const struct relay_message *done, struct slice response,
-		     struct buf *out)
+bool replay_continue(struct proxy_replay *r, const struct relay_message *done,
+		     struct slice response, struct buf *out)
 {
 	if (done->replay == RELAY_REPLAY_LOST)
 		return false;

@@ -47,9 +47,9 @@ enum replay_phase {
 	REPLAY_ENDING,
 };
 
-struct replay {
+struct proxy_replay {
 	struct replays *all;
-	struct items *items; /* the session's */
+	struct state_items *items; /* the session's */
 	struct buf log, changes;
 	size_t counted_bytes; /* in all->log_bytes */
 	uint64_t result_bytes;
@@ -64,37 +64,37 @@ struct replay {
 	XXH128_hash_t wanted; /* of the running command's response */
 };
 
-void replay_init(struct replay *r, struct replays *all, struct items *items);
-void replay_done(struct replay *r);
+void replay_init(struct proxy_replay *r, struct replays *all, struct state_items *items);
+void replay_done(struct proxy_replay *r);
 
 /* These two return false if memory is lacking, and the items are of no use any more. */
-bool replay_update_items(struct replay *r, struct slice changes);
+bool replay_update_items(struct proxy_replay *r, struct slice changes);
 /* Appends the present items. */
-bool replay_put_items(const struct replay *r, struct buf *b);
+bool replay_put_items(const struct proxy_replay *r, struct buf *b);
 
 /* Call it for the beginning of a response that is passed on, or discarded, before its end. */
-void replay_note_part(struct replay *r, struct slice part);
+void replay_note_part(struct proxy_replay *r, struct slice part);
 /* Takes the RELAY_DONE of a command, before its items. `packets`: the journal; `response`: what
  * replay_note_part() has not had. */
-void replay_note_command(struct replay *r, const struct relay_message *done, struct slice packets,
-			 struct slice response);
+void replay_note_command(struct proxy_replay *r, const struct relay_message *done,
+			 struct slice packets, struct slice response);
 /* Empties the log. The first obstacle of a transaction counts. */
-void replay_prevent(struct replay *r, enum replay_failure obstacle);
+void replay_prevent(struct proxy_replay *r, enum replay_failure obstacle);
 
 /* Whether the session's lost transaction can be replayed; it may have nothing in the log yet. */
-static inline bool replay_is_possible(const struct replay *r)
+static inline bool replay_is_possible(const struct proxy_replay *r)
 {
 	return r->all->on && !r->obstacle;
 }
 
 /* Takes the RELAY_DONE of a node that has taken over, after its items. Appends RELAY_REWIND to
  * `out` if a replay begins. */
-void replay_resumed(struct replay *r, const struct relay_message *done, struct buf *out);
+void replay_resumed(struct proxy_replay *r, const struct relay_message *done, struct buf *out);
 /* Takes each RELAY_DONE of a replay, and appends the next messages. false: the session must be
  * resumed on another connection, to replay again or to report the loss. */
-bool replay_continue(struct replay *r, const struct relay_message *done, struct slice response,
-		     struct buf *out);
+bool replay_continue(struct proxy_replay *r, const struct relay_message *done,
+		     struct slice response, struct buf *out);
 /* The session has left its node. */
-void replay_interrupt(struct replay *r);
+void replay_interrupt(struct proxy_replay *r);
 
 #endif

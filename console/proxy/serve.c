@@ -20,7 +20,7 @@
 
 struct serve {
 	struct proxy proxy;
-	struct transfer *transfer;
+	struct proxy_transfer *transfer;
 	int listeners[SERVE_LISTENERS_MAX];
 	unsigned listeners_n;
 	bool has_clients; /* some may be waiting to be accepted */
@@ -48,7 +48,7 @@ int serve_new(struct serve **ret_serve, const struct serve_options *o, struct er
 
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory for the proxy");
-	struct nodes *nodes = &s->proxy.nodes;
+	struct proxy_nodes *nodes = &s->proxy.nodes;
 	nodes->conf = o->conf;
 	nodes->watch = o->watch;
 	nodes->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -320,7 +320,7 @@ static void check_all(struct serve *s)
 static void await_events(struct serve *s)
 {
 	struct epoll_event events[EVENTS_MAX];
-	struct nodes *nodes = &s->proxy.nodes;
+	struct proxy_nodes *nodes = &s->proxy.nodes;
 	int wait_ms = s->due || s->has_clients ? 0 : (int)clock_elapsed(nodes->now_ms, s->check_ms);
 	int n = epoll_wait(nodes->epoll, events, EVENTS_MAX, wait_ms);
 
@@ -341,7 +341,7 @@ static void await_events(struct serve *s)
 
 void serve_run(struct serve *s)
 {
-	const struct nodes *nodes = &s->proxy.nodes;
+	const struct proxy_nodes *nodes = &s->proxy.nodes;
 
 	while (!s->proxy.counters->draining || (s->first && nodes->now_ms < s->end_ms)) {
 		await_events(s);

@@ -17,9 +17,9 @@ struct serve;
 struct serve_options {
 	const struct cluster_conf *conf;
 	bool replays; /* lost transactions (replay.h) */
-	struct watch *watch;
+	struct proxy_watch *watch;
 	struct proxy_counters *counters;
-	struct transfer *transfer;
+	struct proxy_transfer *transfer;
 	uint32_t drain_ms;
 	int listeners[SERVE_LISTENERS_MAX]; /* listening and non-blocking; the loop closes them */
 	unsigned listeners_n;

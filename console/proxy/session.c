@@ -107,7 +107,7 @@ static struct proxy_node *best_node(const struct proxy_session *s)
 
 static bool find_node(struct proxy_session *s)
 {
-	struct nodes *nodes = &s->proxy->nodes;
+	struct proxy_nodes *nodes = &s->proxy->nodes;
 	struct proxy_node *node = best_node(s);
 
 	/* Taking over needs a quorum. Only a client that is waiting gains by trying early. */
@@ -124,7 +124,7 @@ static bool find_node(struct proxy_session *s)
  * a command, and once a connection is ready. */
 static void consider_moving(struct proxy_session *s, bool has_command)
 {
-	struct nodes *nodes = &s->proxy->nodes;
+	struct proxy_nodes *nodes = &s->proxy->nodes;
 	struct backend *b = NULL;
 
 	if (!s->attached || !proxy_session_is_at_rest(s))
@@ -192,7 +192,7 @@ static bool may_be_dropped(uint8_t code)
 
 static void fail_command(struct proxy_session *s)
 {
-	const struct nodes *nodes = &s->proxy->nodes;
+	const struct proxy_nodes *nodes = &s->proxy->nodes;
 	const struct proxy_command *command = &s->command;
 	bool unknown = command->tries && !command->reads &&
 		       (command->code == COM_QUERY || command->code == COM_STMT_EXECUTE);
@@ -502,7 +502,7 @@ static void to_node(struct proxy_session *s)
 
 static bool must_fail(const struct proxy_session *s)
 {
-	const struct nodes *nodes = &s->proxy->nodes;
+	const struct proxy_nodes *nodes = &s->proxy->nodes;
 
 	if (!s->command.pending || s->command.receives_file)
 		return false;

@@ -31,8 +31,8 @@
 
 /* What all sessions share. */
 struct proxy {
-	struct nodes nodes;
-	struct positions positions;
+	struct proxy_nodes nodes;
+	struct proxy_positions positions;
 	struct replays replays;
 	struct proxy_counters *counters;
 	struct buf scratch;
@@ -73,8 +73,8 @@ struct proxy_session {
 
 	bool greeted;
 	uint8_t flags, group; /* of the last RELAY_DONE */
-	struct items items;
-	struct replay replay;
+	struct state_items items;
+	struct proxy_replay replay;
 	struct buf journal;
 	size_t journal_sent;		  /* to this node */
 	unsigned login_steps, steps_seen; /* RELAY_MORE for the journal: in all; from this node */

@@ -9,7 +9,7 @@
 
 struct position_table {
 	_Atomic uint64_t changes;
-	struct slot {
+	struct position_slot {
 		uint64_t incarnation, index, seal;
 	} of[SLOTS];
 	pthread_mutex_t lock;
@@ -46,11 +46,11 @@ static void lock(struct position_table *t)
 void shared_positions_store(struct shared_positions *s, const struct relay_position *p)
 {
 	struct position_table *t = s->table;
-	struct slot *known = &t->of[p->group];
+	struct position_slot *known = &t->of[p->group];
 
 	lock(t);
 	if (p->incarnation != known->incarnation || p->index > known->index) {
-		*known = (struct slot){p->incarnation, p->index, p->seal};
+		*known = (struct position_slot){p->incarnation, p->index, p->seal};
 		if (t->changes++ == s->changes)
 			s->changes++;
 	}
@@ -68,7 +68,7 @@ size_t shared_positions_load(struct shared_positions *s,
 	lock(t);
 	s->changes = t->changes;
 	for (uint8_t group = 0; group < RELAY_GROUPS_MAX; group++) {
-		const struct slot *at = &t->of[group];
+		const struct position_slot *at = &t->of[group];
 		if (at->index)
 			ret_positions[n++] = (struct relay_position){group, at->incarnation,
 								     at->index, at->seal};

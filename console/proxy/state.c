@@ -3,22 +3,22 @@
 #include "common/array.h"
 #include "console/proxy/shared_positions.h"
 
-struct item {
+struct state_item {
 	uint64_t key;
 	uint8_t *value;
 	size_t value_n;
 };
 
-void items_done(struct items *all)
+void items_done(struct state_items *all)
 {
 	for (size_t i = 0; i < all->n; i++)
 		free(all->sorted[i].value);
 	free(all->sorted);
-	*all = (struct items){0};
+	*all = (struct state_items){0};
 }
 
 /* Adds it if it is missing. NULL: no memory. */
-static struct item *obtain(struct items *all, uint64_t key)
+static struct state_item *obtain(struct state_items *all, uint64_t key)
 {
 	size_t low = 0, high = all->n;
 
@@ -33,15 +33,15 @@ static struct item *obtain(struct items *all, uint64_t key)
 		return &all->sorted[low];
 	if (!ARRAY_RESERVE(all->sorted, all->capacity, all->n + 1))
 		return NULL;
-	struct item *at = &all->sorted[low];
+	struct state_item *at = &all->sorted[low];
 	memmove(at + 1, at, (all->n++ - low) * sizeof *at);
-	*at = (struct item){.key = key};
+	*at = (struct state_item){.key = key};
 	return at;
 }
 
-static bool set(struct items *all, uint64_t key, struct slice value)
+static bool set(struct state_items *all, uint64_t key, struct slice value)
 {
-	struct item *at = obtain(all, key);
+	struct state_item *at = obtain(all, key);
 
 	if (!at)
 		return false;
@@ -60,7 +60,7 @@ static bool set(struct items *all, uint64_t key, struct slice value)
 	return true;
 }
 
-bool items_update(struct items *all, struct slice changes)
+bool items_update(struct state_items *all, struct slice changes)
 {
 	struct rd r = rd_of(changes);
 	struct slice value;
@@ -72,7 +72,7 @@ bool items_update(struct items *all, struct slice changes)
 	return rd_end(&r);
 }
 
-void items_put(const struct items *all, struct buf *b)
+void items_put(const struct state_items *all, struct buf *b)
 {
 	for (size_t i = 0; i < all->n; i++) {
 		wire_varint(b, all->sorted[i].key);
@@ -81,7 +81,7 @@ void items_put(const struct items *all, struct buf *b)
 }
 
 /* Returns whether it is new. */
-static bool note_position(struct positions *all, const struct relay_position *p)
+static bool note_position(struct proxy_positions *all, const struct relay_position *p)
 {
 	struct relay_position *known = &all->of[p->group];
 
@@ -93,7 +93,7 @@ static bool note_position(struct positions *all, const struct relay_position *p)
 	return true;
 }
 
-void positions_update(struct positions *all, struct slice seen)
+void positions_update(struct proxy_positions *all, struct slice seen)
 {
 	struct relay_position p;
 
@@ -102,7 +102,7 @@ void positions_update(struct positions *all, struct slice seen)
 			shared_positions_store(all->shared, &p);
 }
 
-void positions_put(struct positions *all, uint64_t *version, struct buf *b)
+void positions_put(struct proxy_positions *all, uint64_t *version, struct buf *b)
 {
 	struct relay_position others[RELAY_GROUPS_MAX];
 

@@ -9,24 +9,24 @@
 #include "common/proto/relay.h"
 
 /* All zero at first. */
-struct items {
-	struct item *sorted;
+struct state_items {
+	struct state_item *sorted;
 	size_t n, capacity;
 };
-void items_done(struct items *all);
+void items_done(struct state_items *all);
 /* false: the changes are malformed or memory is lacking, and the items are of no use any more. */
-bool items_update(struct items *all, struct slice changes);
-void items_put(const struct items *all, struct buf *b);
+bool items_update(struct state_items *all, struct slice changes);
+void items_put(const struct state_items *all, struct buf *b);
 
 /* All zero at first. */
-struct positions {
+struct proxy_positions {
 	uint64_t version; /* counts the changes */
 	uint64_t changed[RELAY_GROUPS_MAX];
 	struct relay_position of[RELAY_GROUPS_MAX];
 	struct shared_positions *shared; /* with the proxy's other processes; may be NULL */
 };
-void positions_update(struct positions *all, struct slice seen);
+void positions_update(struct proxy_positions *all, struct slice seen);
 /* Appends those that have changed since *version, and updates that. */
-void positions_put(struct positions *all, uint64_t *version, struct buf *b);
+void positions_put(struct proxy_positions *all, uint64_t *version, struct buf *b);
 
 #endif

@@ -53,7 +53,7 @@ static bool inherit(const char *identity, int ret_fds[INHERITED_N])
 	return true;
 }
 
-int transfer_open(struct transfer *t, const struct cluster_conf *conf, struct err *e)
+int transfer_open(struct proxy_transfer *t, const struct cluster_conf *conf, struct err *e)
 {
 	char identity[sizeof conf->id + sizeof conf->user];
 	int fds[INHERITED_N] = {[POSITIONS] = -1};
@@ -72,19 +72,19 @@ int transfer_open(struct transfer *t, const struct cluster_conf *conf, struct er
 	return 0;
 }
 
-void transfer_leave(struct transfer *t)
+void transfer_leave(struct proxy_transfer *t)
 {
 	close(t->receive_fd);
 	t->receive_fd = -1;
 }
 
 /* A successor of release 0.4.0 keeps its copy of the descriptor open. */
-void transfer_close(struct transfer *t)
+void transfer_close(struct proxy_transfer *t)
 {
 	shutdown(t->receive_fd, SHUT_RDWR);
 }
 
-bool transfer_is_closed(const struct transfer *t)
+bool transfer_is_closed(const struct proxy_transfer *t)
 {
 	return poll(&(struct pollfd){.fd = t->send_fd}, 1, 0) > 0;
 }
@@ -122,7 +122,7 @@ static bool write_record(const struct proxy_session *s, int fd)
 	return written;
 }
 
-bool transfer_send(struct transfer *t, struct proxy_session *s)
+bool transfer_send(struct proxy_transfer *t, struct proxy_session *s)
 {
 	int fds[PASSED_N] = {s->client.endpoint.fd, memfd_create("session", MFD_CLOEXEC)};
 	uint8_t version = VERSION_TRANSFER;
@@ -149,7 +149,7 @@ bool transfer_send(struct transfer *t, struct proxy_session *s)
 /* --- receiving --- */
 
 /* Leaves the datagram in the queue, since the kernel drops descriptors that exceed the limit. */
-static bool peek(const struct transfer *t, uint8_t *ret_version, int ret_fds[PASSED_N])
+static bool peek(const struct proxy_transfer *t, uint8_t *ret_version, int ret_fds[PASSED_N])
 {
 	union control control = {.space = {0}};
 	struct msghdr m = {.msg_iov = &(struct iovec){ret_version, 1},
@@ -182,7 +182,7 @@ static bool read_record(struct proxy_session *s, struct slice record)
 	       buf_ok(&s->client.in);
 }
 
-static struct proxy_session *receive(struct transfer *t, struct proxy *proxy)
+static struct proxy_session *receive(struct proxy_transfer *t, struct proxy *proxy)
 {
 	int fds[PASSED_N];
 	uint8_t version;
@@ -209,7 +209,7 @@ static struct proxy_session *receive(struct transfer *t, struct proxy *proxy)
 }
 
 /* Without the lock, two processes could peek at the same datagram, and then remove two. */
-struct proxy_session *transfer_receive(struct transfer *t, struct proxy *proxy)
+struct proxy_session *transfer_receive(struct proxy_transfer *t, struct proxy *proxy)
 {
 	if (t->receive_fd < 0 || lockf(t->positions.fd, F_LOCK, 0) != 0)
 		return NULL;

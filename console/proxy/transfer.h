@@ -30,7 +30,7 @@
 #include "console/proxy/session.h"
 #include "console/proxy/shared_positions.h"
 
-struct transfer {
+struct proxy_transfer {
 	int receive_fd; /* -1: this process receives no more */
 	int send_fd;
 	struct shared_positions positions;
@@ -39,18 +39,18 @@ struct transfer {
 };
 
 /* Inherits the queue, or makes one. It lasts until the process ends. */
-int transfer_open(struct transfer *t, const struct cluster_conf *conf, struct err *e);
+int transfer_open(struct proxy_transfer *t, const struct cluster_conf *conf, struct err *e);
 /* Leaves the receiving to a successor. */
-void transfer_leave(struct transfer *t);
+void transfer_leave(struct proxy_transfer *t);
 /* Makes further sends fail in all processes. What is queued can still be received. */
-void transfer_close(struct transfer *t);
-bool transfer_is_closed(const struct transfer *t);
+void transfer_close(struct proxy_transfer *t);
+bool transfer_is_closed(const struct proxy_transfer *t);
 
 bool transfer_is_possible(const struct proxy_session *s);
 /* true: the caller must free the session without using its client again. false: try later. */
-bool transfer_send(struct transfer *t, struct proxy_session *s);
+bool transfer_send(struct proxy_transfer *t, struct proxy_session *s);
 /* Returns an initialised session from the heap; NULL: there is none, or try later. If its record
  * cannot be read, its client is `closing`. */
-struct proxy_session *transfer_receive(struct transfer *t, struct proxy *proxy);
+struct proxy_session *transfer_receive(struct proxy_transfer *t, struct proxy *proxy);
 
 #endif

@@ -28,9 +28,9 @@
 enum phase { RUNNING, DRAINING, STOPPED };
 
 /* Its thread frees it. */
-struct peer {
-	struct watch *watch;
-	struct peer *next;
+struct watched_peer {
+	struct proxy_watch *watch;
+	struct watched_peer *next;
 	int wake;
 	struct poller_result polling; /* for its thread only; the lock guards the rest */
 	struct poller_result result;
@@ -43,8 +43,8 @@ struct peer {
 	enum phase sent, acknowledged;
 };
 
-struct watch {
-	struct watch_options o;
+struct proxy_watch {
+	struct proxy_watch_options o;
 	struct credentials *credentials;
 	struct offer *offer;
 	int fd;
@@ -53,18 +53,18 @@ struct watch {
 
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
-	struct peer *peers; /* by rising id */
+	struct watched_peer *peers; /* by rising id */
 	struct health_members members;
 	bool confirmed; /* by a node; until then, the nodes and keys of cluster.ini count too */
 	bool unsaved, urgent, stopped;
 	struct watch_view view;
 };
 
-static int add_peer(struct watch *w, const struct health_member *m, struct err *e);
+static int add_peer(struct proxy_watch *w, const struct health_member *m, struct err *e);
 
-static void wake_peers(const struct watch *w)
+static void wake_peers(const struct proxy_watch *w)
 {
-	for (const struct peer *p = w->peers; p; p = p->next)
+	for (const struct watched_peer *p = w->peers; p; p = p->next)
 		eventfd_write(p->wake, 1);
 }
 
@@ -81,7 +81,7 @@ static bool knows_more(const struct health_response *a, const struct health_resp
 
 /* Indexes start again in a cluster that was restored or recovered, so its members are accepted once
  * it has a leader. Without an incarnation, only the leader itself is certainly up to date. */
-static bool supersedes(const struct peer *p, const struct health_members *known)
+static bool supersedes(const struct watched_peer *p, const struct health_members *known)
 {
 	const struct health_response *h = &p->result.health;
 	uint64_t id = h->members.incarnation.id;
@@ -93,14 +93,14 @@ static bool supersedes(const struct peer *p, const struct health_members *known)
 	return id && h->groups[0].leader;
 }
 
-static void learn_members(struct watch *w)
+static void learn_members(struct proxy_watch *w)
 {
 	static struct log_limit limit;
-	const struct peer *best = NULL;
+	const struct watched_peer *best = NULL;
 	uint64_t left_out;
 	struct err e;
 
-	for (const struct peer *p = w->peers; p; p = p->next) {
+	for (const struct watched_peer *p = w->peers; p; p = p->next) {
 		if (p->result.responds && !p->ends &&
 		    (!best || knows_more(&p->result.health, &best->result.health)))
 			best = p;
@@ -122,7 +122,7 @@ static void learn_members(struct watch *w)
 
 /* A refusal, or a problem of a node that responds, needs an administrator. So these are logged even
  * if the node was down before, while other failures to connect are not. */
-static bool has_new_reason(const struct peer *p)
+static bool has_new_reason(const struct watched_peer *p)
 {
 	int error = p->result.why.code;
 
@@ -132,7 +132,7 @@ static bool has_new_reason(const struct peer *p)
 }
 
 /* Returns whether the node belongs into the view. */
-static bool update_state(struct watch *w, struct peer *p, uint64_t now_ms)
+static bool update_state(struct proxy_watch *w, struct watched_peer *p, uint64_t now_ms)
 {
 	const struct err *why = &p->result.why;
 	enum watch_state state = p->result.state;
@@ -162,14 +162,14 @@ static bool update_state(struct watch *w, struct peer *p, uint64_t now_ms)
 }
 
 /* Bit g: it leads group g. */
-static uint64_t groups_led(const struct watch *w, const struct peer *p)
+static uint64_t groups_led(const struct proxy_watch *w, const struct watched_peer *p)
 {
 	const struct health_response *h = &p->result.health;
 	uint64_t led = 0;
 
 	for (uint32_t g = 0; g < h->groups_n && p->result.responds; g++) {
 		bool leads = h->groups[g].leader == p->member.id;
-		for (const struct peer *q = w->peers; q && leads; q = q->next)
+		for (const struct watched_peer *q = w->peers; q && leads; q = q->next)
 			leads = !q->result.responds || q->removed_ms ||
 				q->result.health.groups[g].term <= h->groups[g].term;
 		led |= (uint64_t)leads << g;
@@ -177,7 +177,7 @@ static uint64_t groups_led(const struct watch *w, const struct peer *p)
 	return led;
 }
 
-static void add_node(struct watch_view *v, const struct peer *p, uint64_t led)
+static void add_node(struct watch_view *v, const struct watched_peer *p, uint64_t led)
 {
 	const struct poller_result *r = &p->result;
 	struct watch_node *node = &v->nodes[v->nodes_n++];
@@ -199,7 +199,7 @@ static void add_node(struct watch_view *v, const struct peer *p, uint64_t led)
 	}
 }
 
-static void update_view(struct watch *w)
+static void update_view(struct proxy_watch *w)
 {
 	uint64_t now_ms = clock_mono_ms(), groups = 0, led = 0;
 	struct watch_view v;
@@ -207,7 +207,7 @@ static void update_view(struct watch *w)
 	memcpy(&v, &w->view, sizeof v);
 	memset(v.nodes, 0, sizeof v.nodes);
 	v.nodes_n = 0;
-	for (struct peer *p = w->peers; p; p = p->next) {
+	for (struct watched_peer *p = w->peers; p; p = p->next) {
 		if (!update_state(w, p, now_ms) || v.nodes_n == CONF_NODES_MAX)
 			continue;
 		uint64_t own = groups_led(w, p);
@@ -226,7 +226,7 @@ static void update_view(struct watch *w)
 
 /* --- a node's thread --- */
 
-static void put_report(const struct watch *w, enum phase phase, struct buf *body)
+static void put_report(const struct proxy_watch *w, enum phase phase, struct buf *body)
 {
 	const struct proxy_counters *c = w->o.counters;
 	const struct {
@@ -264,8 +264,8 @@ static void put_report(const struct watch *w, enum phase phase, struct buf *body
 
 static void on_request(void *ctx, struct buf *body)
 {
-	struct peer *p = ctx;
-	struct watch *w = p->watch;
+	struct watched_peer *p = ctx;
+	struct proxy_watch *w = p->watch;
 	uint64_t now_ms = clock_mono_ms();
 
 	pthread_mutex_lock(&w->lock);
@@ -281,8 +281,8 @@ static void on_request(void *ctx, struct buf *body)
 
 static uint32_t on_changed(void *ctx)
 {
-	struct peer *p = ctx;
-	struct watch *w = p->watch;
+	struct watched_peer *p = ctx;
+	struct proxy_watch *w = p->watch;
 
 	pthread_mutex_lock(&w->lock);
 	p->result = p->polling;
@@ -298,7 +298,7 @@ static uint32_t on_changed(void *ctx)
 }
 
 /* The node as cluster.ini has it, which may be a published or forwarded port, or out of date. */
-static struct health_member as_configured(const struct watch *w, struct health_member m)
+static struct health_member as_configured(const struct proxy_watch *w, struct health_member m)
 {
 	const struct cluster_conf *conf = w->o.conf;
 	const char *first = conf->nodes[0].rpc;
@@ -319,7 +319,8 @@ static struct health_member as_configured(const struct watch *w, struct health_m
 
 /* Where cluster.ini and the cluster disagree on address or key, each combination is tried in turn.
  * Returns their number. */
-static unsigned list_routes(const struct peer *p, struct health_member ret_routes[ROUTES_MAX])
+static unsigned list_routes(const struct watched_peer *p,
+			    struct health_member ret_routes[ROUTES_MAX])
 {
 	const struct health_member *m = &p->member;
 	unsigned n = 1;
@@ -341,9 +342,9 @@ static unsigned list_routes(const struct peer *p, struct health_member ret_route
 	return n;
 }
 
-static struct peer **place_of(struct watch *w, uint32_t id)
+static struct watched_peer **place_of(struct proxy_watch *w, uint32_t id)
 {
-	struct peer **at = &w->peers;
+	struct watched_peer **at = &w->peers;
 
 	while (*at && (*at)->member.id < id)
 		at = &(*at)->next;
@@ -352,8 +353,8 @@ static struct peer **place_of(struct watch *w, uint32_t id)
 
 static void *run_peer(void *ctx)
 {
-	struct peer *p = ctx;
-	struct watch *w = p->watch;
+	struct watched_peer *p = ctx;
+	struct proxy_watch *w = p->watch;
 	struct poller_options o = {.hub = credentials_hub(w->credentials),
 				   .wake = p->wake,
 				   .request = on_request,
@@ -382,15 +383,15 @@ static void *run_peer(void *ctx)
 }
 
 /* For a known node, a new address or key applies to its next link. */
-static int add_peer(struct watch *w, const struct health_member *m, struct err *e)
+static int add_peer(struct proxy_watch *w, const struct health_member *m, struct err *e)
 {
-	struct peer **at = place_of(w, m->id);
+	struct watched_peer **at = place_of(w, m->id);
 
 	if (*at && (*at)->member.id == m->id) {
 		(*at)->member = *m;
 		return 0;
 	}
-	struct peer *p = calloc(1, sizeof *p);
+	struct watched_peer *p = calloc(1, sizeof *p);
 	if (!p)
 		return err_set(e, ERR_NOMEM, "no memory to watch a node");
 	p->watch = w;
@@ -413,7 +414,7 @@ static int add_peer(struct watch *w, const struct health_member *m, struct err *
 
 /* --- files --- */
 
-static int save_members(struct watch *w, struct err *e)
+static int save_members(struct proxy_watch *w, struct err *e)
 {
 	pthread_mutex_lock(&w->lock);
 	struct health_members m = w->members;
@@ -430,7 +431,7 @@ static int save_members(struct watch *w, struct err *e)
 
 static void *run_files(void *ctx)
 {
-	struct watch *w = ctx;
+	struct proxy_watch *w = ctx;
 	uint64_t retry_ms = 0;
 	struct err e;
 
@@ -452,7 +453,7 @@ static void *run_files(void *ctx)
 
 /* --- start and end --- */
 
-static int add_first_peers(struct watch *w, struct err *e)
+static int add_first_peers(struct proxy_watch *w, struct err *e)
 {
 	const struct cluster_conf *conf = w->o.conf;
 	int rc = saved_members_read(w->o.members_path, conf->id, &w->members, e);
@@ -478,20 +479,21 @@ static int add_first_peers(struct watch *w, struct err *e)
 	return rc;
 }
 
-static bool is_tried(const struct peer *p)
+static bool is_tried(const struct watched_peer *p)
 {
 	return p->tried || p->ends;
 }
 
-static bool knows_of_stop(const struct peer *p)
+static bool knows_of_stop(const struct watched_peer *p)
 {
 	return p->acknowledged == STOPPED || !p->result.responds || p->result.legacy;
 }
 
-static void await_peers(struct watch *w, bool (*done)(const struct peer *p), uint32_t limit_ms)
+static void await_peers(struct proxy_watch *w, bool (*done)(const struct watched_peer *p),
+			uint32_t limit_ms)
 {
 	uint64_t until_ms = clock_mono_ms() + limit_ms;
-	const struct peer *p;
+	const struct watched_peer *p;
 
 	do {
 		for (p = w->peers; p && done(p);)
@@ -499,11 +501,11 @@ static void await_peers(struct watch *w, bool (*done)(const struct peer *p), uin
 	} while (p && cond_wait_until_ms(&w->changed, &w->lock, until_ms) == 0);
 }
 
-static int check_accepted(const struct watch *w, struct err *e)
+static int check_accepted(const struct proxy_watch *w, struct err *e)
 {
-	const struct peer *refuses = NULL;
+	const struct watched_peer *refuses = NULL;
 
-	for (const struct peer *p = w->peers; p; p = p->next) {
+	for (const struct watched_peer *p = w->peers; p; p = p->next) {
 		if (p->result.responds)
 			return 0;
 		if (p->shown && p->result.why.code == ERR_AUTH)
@@ -518,7 +520,7 @@ static int check_accepted(const struct watch *w, struct err *e)
 		       w->o.conf->path);
 }
 
-static int init(struct watch *w, struct err *e)
+static int init(struct proxy_watch *w, struct err *e)
 {
 	struct agent_conf *defaults = malloc(sizeof *defaults);
 
@@ -544,9 +546,9 @@ static int init(struct watch *w, struct err *e)
 	return w->fd < 0 ? err_sys(e, ERR_IO, errno, "cannot create an eventfd") : 0;
 }
 
-int watch_start(struct watch **ret_watch, const struct watch_options *o, struct err *e)
+int watch_start(struct proxy_watch **ret_watch, const struct proxy_watch_options *o, struct err *e)
 {
-	struct watch *w = calloc(1, sizeof *w);
+	struct proxy_watch *w = calloc(1, sizeof *w);
 
 	if (!w)
 		return err_set(e, ERR_NOMEM, "no memory to watch the cluster");
@@ -572,7 +574,7 @@ int watch_start(struct watch **ret_watch, const struct watch_options *o, struct 
 	return 0;
 }
 
-void watch_leave(struct watch *w)
+void watch_leave(struct proxy_watch *w)
 {
 	pthread_mutex_lock(&w->lock);
 	w->stopped = true;
@@ -581,29 +583,29 @@ void watch_leave(struct watch *w)
 	pthread_mutex_unlock(&w->lock);
 }
 
-int watch_fd(const struct watch *w)
+int watch_fd(const struct proxy_watch *w)
 {
 	return w->fd;
 }
 
-void watch_read(struct watch *w, struct watch_view *ret_view)
+void watch_read(struct proxy_watch *w, struct watch_view *ret_view)
 {
 	pthread_mutex_lock(&w->lock);
 	*ret_view = w->view;
 	pthread_mutex_unlock(&w->lock);
 }
 
-void watch_secret(struct watch *w, uint8_t *ret_secret)
+void watch_secret(struct proxy_watch *w, uint8_t *ret_secret)
 {
 	credentials_secret(w->credentials, ret_secret);
 }
 
-struct offer *watch_offer(const struct watch *w)
+struct offer *watch_offer(const struct proxy_watch *w)
 {
 	return w->offer;
 }
 
-uint64_t watch_certificate_until_s(const struct watch *w)
+uint64_t watch_certificate_until_s(const struct proxy_watch *w)
 {
 	uint64_t own_s = credentials_until_s(w->credentials), offered_s = offer_until_s(w->offer);
 

@@ -49,10 +49,10 @@ struct watch_view {
 
 struct offer;
 struct proxy_counters;
-struct watch;
+struct proxy_watch;
 
 /* All of it must outlive the watch. */
-struct watch_options {
+struct proxy_watch_options {
 	const struct cluster_conf *conf;
 	const struct conf_proxy *settings;
 	const char *members_path;
@@ -63,19 +63,19 @@ struct watch_options {
 
 /* Returns once each node has responded or failed, or after WATCH_SILENT_MS. A cluster that is down
  * is no error; one that refuses the key is (ERR_AUTH). The watch lasts until the process ends. */
-int watch_start(struct watch **ret_watch, const struct watch_options *o, struct err *e);
+int watch_start(struct proxy_watch **ret_watch, const struct proxy_watch_options *o, struct err *e);
 /* A non-blocking eventfd that is written whenever the view changes. */
-int watch_fd(const struct watch *w);
-void watch_read(struct watch *w, struct watch_view *ret_view);
+int watch_fd(const struct proxy_watch *w);
+void watch_read(struct proxy_watch *w, struct watch_view *ret_view);
 /* The proxy's current secret key, of LINK_SECRET_BYTES. */
-void watch_secret(struct watch *w, uint8_t *ret_secret);
+void watch_secret(struct proxy_watch *w, uint8_t *ret_secret);
 /* The TLS for clients, whose files are watched too. */
-struct offer *watch_offer(const struct watch *w);
+struct offer *watch_offer(const struct proxy_watch *w);
 /* When the first of the proxy's certificates expires; 0: it has none. */
-uint64_t watch_certificate_until_s(const struct watch *w);
+uint64_t watch_certificate_until_s(const struct proxy_watch *w);
 /* Call it before the process ends, or `drover status` will show the proxy as silent. It waits a
  * moment for the nodes. */
-void watch_leave(struct watch *w);
+void watch_leave(struct proxy_watch *w);
 const char *watch_state_name(enum watch_state state);
 
 #endif

@@ -4,18 +4,18 @@
 
 #include <string.h>
 
-struct look {
+struct name_quoting {
 	bool special; /* a shell would not take it as it is */
 	bool unplain; /* has characters that must not reach a terminal */
 	bool quote;   /* has a ' */
 	bool live;    /* has characters that "" does not protect from a shell */
 };
 
-static void look_at(struct slice s, struct look *l)
+static void look_at(struct slice s, struct name_quoting *l)
 {
 	uint32_t c = 0;
 
-	*l = (struct look){.special = s.n == 0 || s.p[0] == '#' || s.p[0] == '~'};
+	*l = (struct name_quoting){.special = s.n == 0 || s.p[0] == '#' || s.p[0] == '~'};
 	while (s.n > 0) {
 		size_t n = utf8_next(s, &c);
 		if (n == 0 || !display_is_plain(c))
@@ -68,7 +68,7 @@ static void put_parts(struct buf *b, struct slice s)
 
 void file_name_put(struct buf *b, struct slice name, enum file_name_form form)
 {
-	struct look l;
+	struct name_quoting l;
 
 	look_at(name, &l);
 	if (form == FILE_NAME_AS_NEEDED && !l.special && !l.unplain) {

@@ -55,7 +55,7 @@ const char *tint_off(bool color, enum tint tint)
 	return color && tint != TINT_PLAIN ? "\033[0m" : "";
 }
 
-struct cell {
+struct table_cell {
 	size_t at; /* offset in text, NUL-terminated */
 	enum tint tint;
 };
@@ -64,7 +64,7 @@ struct table {
 	const struct column *columns;
 	size_t columns_n;
 	struct buf text;
-	struct buf cells; /* struct cell */
+	struct buf cells; /* struct table_cell */
 };
 
 struct table *table_new(const struct column *columns, size_t n)
@@ -92,7 +92,7 @@ void table_free(struct table *t)
 
 void table_cell(struct table *t, enum tint tint, const char *fmt, ...)
 {
-	struct cell cell = {.at = t->text.len, .tint = tint};
+	struct table_cell cell = {.at = t->text.len, .tint = tint};
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -105,12 +105,12 @@ void table_cell(struct table *t, enum tint tint, const char *fmt, ...)
 
 size_t table_rows(const struct table *t)
 {
-	return t->cells.len / sizeof(struct cell) / t->columns_n;
+	return t->cells.len / sizeof(struct table_cell) / t->columns_n;
 }
 
-static struct cell cell_at(const struct table *t, size_t row, size_t column)
+static struct table_cell cell_at(const struct table *t, size_t row, size_t column)
 {
-	struct cell cell;
+	struct table_cell cell;
 
 	memcpy(&cell, t->cells.data + (row * t->columns_n + column) * sizeof cell, sizeof cell);
 	return cell;
@@ -227,7 +227,7 @@ static void print_aligned(const struct table *t, FILE *f, bool color, const char
 	fputs(eol, f);
 	for (size_t row = 0; row < rows; row++) {
 		for (size_t i = 0; i < t->columns_n; i++) {
-			struct cell cell = cell_at(t, row, i);
+			struct table_cell cell = cell_at(t, row, i);
 			print_padded(f, (const char *)t->text.data + cell.at, widths[i],
 				     t->columns[i].align, i + 1 == t->columns_n, color, cell.tint);
 		}

@@ -30,8 +30,8 @@ static void decode_packets(struct slice in)
 /* Appends all that the proxy would pass on or keep. */
 static void split(struct slice in, size_t step, struct buf *out)
 {
-	struct positions positions = {0};
-	struct items items = {0};
+	struct proxy_positions positions = {0};
+	struct state_items items = {0};
 	struct relay_message m;
 	struct splitter s;
 	int rc = 0;

@@ -36,7 +36,7 @@ static uint64_t list(struct slice transactions)
 
 static void read_file(const char *name, struct slice file)
 {
-	struct contents c;
+	struct queue_contents c;
 	struct err e;
 
 	if (contents_parse(&c, name, file, &e) == 0) {

@@ -235,7 +235,7 @@ static void make_frames(void)
 	while (in_n > 0) {
 		uint8_t payload[256], header[FRAME_HEADER_BYTES];
 		unsigned how = next(), group = next() % 4;
-		struct frame frame = {
+		struct wal_frame frame = {
 			.kind = (uint8_t)(how % FRAME_KINDS),
 			.entry_kind = (uint8_t)group,
 			.group = group,

@@ -18,14 +18,14 @@
 #define TEMPORARY_AGE_S (24 * 3600) /* far more than the clocks of two hosts differ */
 #define RACES_MAX 100
 
-struct directory {
+struct directory_store {
 	struct objects base;
 	char root[PATH_MAX];
 };
 
 static const char *root_path(const struct objects *o)
 {
-	return ((const struct directory *)o)->root;
+	return ((const struct directory_store *)o)->root;
 }
 
 /* Returns a descriptor or ERR_*. */
@@ -220,16 +220,16 @@ static int remove_object(struct objects *o, const char *name, struct err *e)
 	return rc;
 }
 
-struct listing {
+struct object_listing {
 	const struct objects *store;
 	int root;
 	objects_found *found;
 	void *ctx;
 };
 
-static int walk(const struct listing *l, const char *prefix, struct err *e);
+static int walk(const struct object_listing *l, const char *prefix, struct err *e);
 
-static int visit(const struct listing *l, const char *prefix, const struct dirent *entry,
+static int visit(const struct object_listing *l, const char *prefix, const struct dirent *entry,
 		 struct err *e)
 {
 	char name[OBJECTS_NAME_MAX + sizeof entry->d_name + 2];
@@ -250,7 +250,7 @@ static int visit(const struct listing *l, const char *prefix, const struct diren
 }
 
 /* The length of a name bounds the recursion. */
-static int walk(const struct listing *l, const char *prefix, struct err *e)
+static int walk(const struct object_listing *l, const char *prefix, struct err *e)
 {
 	int fd = openat(l->root, *prefix ? prefix : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
@@ -277,7 +277,7 @@ static int walk(const struct listing *l, const char *prefix, struct err *e)
 static int list(struct objects *o, const char *prefix, objects_found *found, void *ctx,
 		struct err *e)
 {
-	struct listing l = {o, open_root(o, e), found, ctx};
+	struct object_listing l = {o, open_root(o, e), found, ctx};
 
 	if (l.root < 0)
 		return l.root;
@@ -316,7 +316,7 @@ int directory_open(struct objects **ret_objects, const char *root, bool create, 
 	int rc = create ? create_root(root, e) : 0;
 	if (rc)
 		return rc;
-	struct directory *d = calloc(1, sizeof *d);
+	struct directory_store *d = calloc(1, sizeof *d);
 	if (!d)
 		return err_set(e, ERR_NOMEM, "no memory for an object store");
 	d->base = (struct objects){put, get, remove_object, list, .destroy = destroy};

@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-struct finding {
+struct cut_search {
 	const struct cut_request *q;
 	struct cut cut;
 	struct record_part part; /* of the position's entry, as is the next field */
@@ -51,7 +51,7 @@ static int find_base(const struct inventory *v, const struct cut_request *q,
 
 static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
-	struct finding *f = ctx;
+	struct cut_search *f = ctx;
 	bool named = entry->index == f->q->position.seq;
 	struct record_iter it;
 	struct record r;
@@ -77,7 +77,7 @@ static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 }
 
 /* An entry without transactions has no time, so earlier ones may be needed. */
-static int read_entry(struct repository *r, const struct inventory *v, struct finding *f,
+static int read_entry(struct repository *r, const struct inventory *v, struct cut_search *f,
 		      struct err *e)
 {
 	struct log_span span = stored_log_segment(v, f->cut.base, f->q->group);
@@ -99,7 +99,7 @@ int cut_find(struct repository *r, const struct inventory *v, const struct cut_r
 	     struct cut *ret_cut, struct err *e)
 {
 	const struct tx_position p = q->position;
-	struct finding f = {.q = q, .cut.seq = p.seq};
+	struct cut_search f = {.q = q, .cut.seq = p.seq};
 	int rc = find_base(v, q, &f.cut.base, e);
 
 	f.cut.tx = p.tx ? p.tx - q->before : q->before ? 0 : UINT64_MAX;

@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-struct run {
+struct parallel_run {
 	parallel_task *task;
 	void *ctx;
 	size_t n;
@@ -17,7 +17,7 @@ struct run {
 
 static void *work(void *arg)
 {
-	struct run *r = arg;
+	struct parallel_run *r = arg;
 
 	for (size_t i; !r->failed && (i = r->next++) < r->n;) {
 		struct err e = {0};
@@ -30,7 +30,7 @@ static void *work(void *arg)
 
 int parallel_run(size_t n, unsigned threads, parallel_task *task, void *ctx, struct err *e)
 {
-	struct run r = {.task = task, .ctx = ctx, .n = n};
+	struct parallel_run r = {.task = task, .ctx = ctx, .n = n};
 	pthread_t others[PARALLEL_THREADS_MAX];
 	size_t running = 1;
 

@@ -14,7 +14,7 @@ struct prune {
 	const atomic_bool *stop;
 	uint64_t oldest_epoch, epoch;
 	size_t bases_n;
-	struct retained {
+	struct retained_epoch {
 		uint64_t epoch, id;
 		uint64_t unseen; /* references that its epoch must still show */
 	} bases[INVENTORY_BASES_MAX], *reading;
@@ -35,7 +35,7 @@ int prune_new(struct prune **ret_prune, struct repository *r, const struct inven
 	p->oldest_epoch = v->bases_n ? v->bases[0].epoch : 0;
 	p->epoch = v->epoch;
 	for (const struct inventory_base *b = v->bases; b < v->bases + v->bases_n; b++)
-		p->bases[p->bases_n++] = (struct retained){b->epoch, b->id, b->chunks};
+		p->bases[p->bases_n++] = (struct retained_epoch){b->epoch, b->id, b->chunks};
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_cond_init(&p->deleted, NULL);
 	int rc = name_set_new(&p->settled, dir, e);
@@ -64,7 +64,7 @@ static uint64_t epoch_of(const char *name)
 	return sscanf(name, "%*[a-z]/%" SCNu64, &epoch) == 1 ? epoch : UINT64_MAX;
 }
 
-static struct retained *base_of(struct prune *p, uint64_t epoch)
+static struct retained_epoch *base_of(struct prune *p, uint64_t epoch)
 {
 	for (size_t i = 0; i < p->bases_n; i++) {
 		if (p->bases[i].epoch == epoch)
@@ -99,7 +99,7 @@ static int delete_unlisted_base(void *ctx, const char *name, struct err *e)
 
 	if (sscanf(name, "base/%" SCNu64 "-%" SCNx64, &epoch, &id) != 2 || epoch >= p->epoch)
 		return 0;
-	const struct retained *b = base_of(p, epoch);
+	const struct retained_epoch *b = base_of(p, epoch);
 	return b && b->id == id ? 0 : delete_object(p, name, e);
 }
 

@@ -16,7 +16,7 @@
 #define PREFIX DIRECTORY "%u-"
 #define COMPARED DIRECTORY "compared"
 
-struct transfer {
+struct base_transfer {
 	const struct stored_base *s;
 	uint32_t group;
 	const struct manifest_file *file;
@@ -30,7 +30,7 @@ static void manifest_name(const struct stored_base *s, uint32_t group, char *ret
 }
 
 /* Returns the part's size. */
-static size_t describe_part(const struct transfer *t, size_t part, char *ret_name)
+static size_t describe_part(const struct base_transfer *t, size_t part, char *ret_name)
 {
 	uint64_t left = t->file->bytes - (uint64_t)part * PART_BYTES;
 
@@ -51,7 +51,7 @@ static int put(const struct stored_base *s, const char *name, struct slice data,
 
 static int upload_part(void *ctx, size_t part, struct err *e)
 {
-	const struct transfer *t = ctx;
+	const struct base_transfer *t = ctx;
 	char name[OBJECTS_NAME_MAX];
 	size_t n = describe_part(t, part, name);
 	struct blob *b = blob_new(NULL, (uint32_t)n);
@@ -68,7 +68,7 @@ static int upload_part(void *ctx, size_t part, struct err *e)
 
 static int download_part(void *ctx, size_t part, struct err *e)
 {
-	const struct transfer *t = ctx;
+	const struct base_transfer *t = ctx;
 	char name[OBJECTS_NAME_MAX];
 	size_t n = describe_part(t, part, name);
 	off_t offset = (off_t)part * PART_BYTES;
@@ -93,7 +93,7 @@ static int transfer_files(const struct stored_base *s, const struct manifest *m,
 	int rc = 0;
 
 	for (size_t i = 0; i < m->files_n && !rc; i++) {
-		struct transfer t = {.s = s, .group = m->group, .file = &m->files[i]};
+		struct base_transfer t = {.s = s, .group = m->group, .file = &m->files[i]};
 		namespace_path(s->dir, t.file->ns, t.path, sizeof t.path);
 		t.fd = open(t.path, O_CLOEXEC | (upload ? O_RDONLY : O_WRONLY | O_CREAT | O_EXCL),
 			    0600);

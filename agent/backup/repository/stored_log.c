@@ -11,17 +11,17 @@
 #define LOG_PREFIX "log/%" PRIu64 "-%u/"
 #define DIGESTS_PREFIX "digests/%" PRIu64 "-%u/"
 
-struct extent {
+struct log_extent {
 	uint64_t first, last, committed_us;
 };
 
-static void name_of(uint64_t epoch, uint32_t group, struct extent x, char *ret_name)
+static void name_of(uint64_t epoch, uint32_t group, struct log_extent x, char *ret_name)
 {
 	snprintf(ret_name, OBJECTS_NAME_MAX, LOG_PREFIX "%012" PRIu64 "-%012" PRIu64 "-%" PRIu64,
 		 epoch, group, x.first, x.last, x.committed_us);
 }
 
-static bool parse_name(const char *name, struct extent *ret)
+static bool parse_name(const char *name, struct log_extent *ret)
 {
 	return sscanf(strrchr(name, '/'), "/%" SCNu64 "-%" SCNu64 "-%" SCNu64, &ret->first,
 		      &ret->last, &ret->committed_us) == 3;
@@ -58,7 +58,7 @@ void stored_log_add(struct buf *object, const struct log_entry *entry)
 int stored_log_put(struct repository *r, const struct log_span *span, uint64_t committed_us,
 		   const struct buf *object, struct err *e)
 {
-	const struct extent x = {span->first, span->last, committed_us};
+	const struct log_extent x = {span->first, span->last, committed_us};
 	char name[OBJECTS_NAME_MAX];
 
 	name_of(span->last_epoch, span->group, x, name);
@@ -66,15 +66,15 @@ int stored_log_put(struct repository *r, const struct log_span *span, uint64_t c
 			      : err_set(e, ERR_NOMEM, "no memory to write %s", name);
 }
 
-struct reading {
+struct stored_log_reader {
 	struct repository *repository;
 	struct log_span left; /* what is still to be read */
 	uint64_t resumes;     /* the first stored entry after a hole; 0: none was seen */
 	stored_log_take *take;
 	void *ctx;
-	struct buf listing; /* of struct extent */
+	struct buf listing; /* of struct log_extent */
 	struct download {
-		struct extent extent;
+		struct log_extent extent;
 		char name[OBJECTS_NAME_MAX];
 		struct buf data;
 		struct err error;
@@ -84,7 +84,7 @@ struct reading {
 static int found_object(void *ctx, const char *name, struct err *e)
 {
 	struct buf *listing = ctx;
-	struct extent x;
+	struct log_extent x;
 
 	if (parse_name(name, &x) && x.first <= x.last)
 		buf_append(listing, &x, sizeof x);
@@ -93,7 +93,7 @@ static int found_object(void *ctx, const char *name, struct err *e)
 
 static int compare_extents(const void *left, const void *right)
 {
-	const struct extent *a = left, *b = right;
+	const struct log_extent *a = left, *b = right;
 
 	if (a->first != b->first)
 		return a->first < b->first ? -1 : 1;
@@ -103,7 +103,7 @@ static int compare_extents(const void *left, const void *right)
 /* A failure counts only when the object is reached. */
 static int download(void *ctx, size_t i, struct err *e)
 {
-	struct reading *r = ctx;
+	struct stored_log_reader *r = ctx;
 	struct download *d = &r->ahead[i];
 
 	(void)e;
@@ -111,7 +111,7 @@ static int download(void *ctx, size_t i, struct err *e)
 	return 0;
 }
 
-static int deliver(struct reading *r, const struct download *d, struct err *e)
+static int deliver(struct stored_log_reader *r, const struct download *d, struct err *e)
 {
 	if (d->error.code)
 		return err_set(e, d->error.code, "%s", d->error.text);
@@ -133,16 +133,16 @@ static int deliver(struct reading *r, const struct download *d, struct err *e)
 }
 
 /* Chooses the next objects that connect, from position *at of the listing. Returns how many. */
-static size_t plan(struct reading *r, size_t *at)
+static size_t plan(struct stored_log_reader *r, size_t *at)
 {
-	const struct extent *all = (const void *)r->listing.data;
+	const struct log_extent *all = (const void *)r->listing.data;
 	uint64_t next = r->left.first;
 	size_t n = 0;
 
 	for (;
 	     *at < r->listing.len / sizeof *all && n < PARALLEL_THREADS_MAX && next <= r->left.last;
 	     ++*at) {
-		struct extent x = all[*at];
+		struct log_extent x = all[*at];
 		if (x.first > next && r->resumes <= next)
 			r->resumes = x.first;
 		if (x.first > next || x.last < next)
@@ -154,15 +154,15 @@ static size_t plan(struct reading *r, size_t *at)
 	return n;
 }
 
-static int read_epoch(struct reading *r, struct err *e)
+static int read_epoch(struct stored_log_reader *r, struct err *e)
 {
 	buf_clear(&r->listing);
 	int rc = list_epoch(r->repository, r->left.first_epoch, r->left.group, found_object,
 			    &r->listing, e);
 	if (rc || !r->listing.len)
 		return rc;
-	qsort(r->listing.data, r->listing.len / sizeof(struct extent), sizeof(struct extent),
-	      compare_extents);
+	qsort(r->listing.data, r->listing.len / sizeof(struct log_extent),
+	      sizeof(struct log_extent), compare_extents);
 	for (size_t at = 0, n; !rc && (n = plan(r, &at));) {
 		if (!r->take) {
 			r->left.first = r->ahead[n - 1].extent.last + 1;
@@ -178,7 +178,8 @@ static int read_epoch(struct reading *r, struct err *e)
 int stored_log_read(struct repository *repository, const struct log_span *span,
 		    stored_log_take *take, void *ctx, struct err *e)
 {
-	struct reading r = {.repository = repository, .left = *span, .take = take, .ctx = ctx};
+	struct stored_log_reader r = {
+		.repository = repository, .left = *span, .take = take, .ctx = ctx};
 	int rc = 0;
 
 	buf_init(&r.listing, LISTING_BYTES_MAX);
@@ -207,7 +208,7 @@ struct closest {
 static int found_position(void *ctx, const char *name, struct err *e)
 {
 	struct closest *c = ctx;
-	struct extent x;
+	struct log_extent x;
 
 	(void)e;
 	if (!parse_name(name, &x))

@@ -7,7 +7,7 @@
 #define SPARE_MATCHES 1000 /* beyond the limit, for the parts of large transactions */
 
 /* A repository is read forwards, so newer matches displace older ones. */
-struct scan {
+struct stored_search_scan {
 	struct change_finder finder;
 	const json_t *namespaces;
 	json_t *entries; /* the matches of each entry that has any, the oldest entry first */
@@ -17,7 +17,7 @@ struct scan {
 
 static const char *namespace_name(void *ctx, uint64_t id)
 {
-	const struct scan *s = ctx;
+	const struct stored_search_scan *s = ctx;
 
 	for (size_t i = 0; i < json_array_size(s->namespaces); i++) {
 		const json_t *at = json_array_get(s->namespaces, i);
@@ -29,7 +29,7 @@ static const char *namespace_name(void *ctx, uint64_t id)
 
 static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
-	struct scan *s = ctx;
+	struct stored_search_scan *s = ctx;
 	int rc = change_finder_add(&s->finder, entry, e);
 
 	if (rc || !json_array_size(s->finder.changes))
@@ -63,7 +63,8 @@ static const struct inventory_base *find_base(const struct inventory *v, uint32_
 	return found;
 }
 
-static json_t *make_result(const struct scan *s, const struct log_span *span, bool reaches_since)
+static json_t *make_result(const struct stored_search_scan *s, const struct log_span *span,
+			   bool reaches_since)
 {
 	uint64_t first = s->displaced ? s->displaced + 1 : span->first;
 	char oldest[CLOCK_TEXT_BYTES] = "";
@@ -90,7 +91,7 @@ int stored_search(struct repository *r, const struct inventory *v, const json_t 
 	uint32_t group = json_field_count32(query, "group");
 	const struct inventory_base *base =
 		group && group < v->groups_n ? find_base(v, group, last, early_us) : NULL;
-	struct scan s = {.namespaces = json_object_get(query, "namespaces")};
+	struct stored_search_scan s = {.namespaces = json_object_get(query, "namespaces")};
 	struct log_position before, after;
 
 	if (!base)

@@ -11,7 +11,7 @@
 #define LOAD_PAUSE_US 20000
 #define DELETE_MAX 4 /* old states at each save */
 
-struct listing {
+struct state_listing {
 	struct state_version newest, some[DELETE_MAX];
 	size_t n;
 };
@@ -31,7 +31,7 @@ static bool is_later(const struct state_version *a, const struct state_version *
 
 static int found_state(void *ctx, const char *name, struct err *e)
 {
-	struct listing *l = ctx;
+	struct state_listing *l = ctx;
 	struct state_version v;
 
 	(void)e;
@@ -45,9 +45,9 @@ static int found_state(void *ctx, const char *name, struct err *e)
 	return 0;
 }
 
-static int list(struct repository *r, struct listing *l, struct err *e)
+static int list(struct repository *r, struct state_listing *l, struct err *e)
 {
-	*l = (struct listing){0};
+	*l = (struct state_listing){0};
 	int rc = objects_list(r->objects, "state/", found_state, l, e);
 	return rc || l->n ? rc
 			  : err_set(e, ERR_NOT_FOUND,
@@ -97,7 +97,7 @@ int stored_state_load(struct repository *r, struct inventory *v, struct state_ve
 		      struct err *e)
 {
 	char name[OBJECTS_NAME_MAX];
-	struct listing l;
+	struct state_listing l;
 
 	for (int tries = 1;; tries++) {
 		int rc = list(r, &l, e);
@@ -124,7 +124,7 @@ int stored_state_save(struct repository *r, struct inventory *v, struct state_ve
 		      struct state_version *own, bool quick, struct err *e)
 {
 	char name[OBJECTS_NAME_MAX];
-	struct listing l = {.newest = *last, .some = {*last}, .n = 1};
+	struct state_listing l = {.newest = *last, .some = {*last}, .n = 1};
 	bool known =
 		quick && objects_is_versioned(r->objects) && stored_state_probe(r, last, NULL) == 0;
 	int rc = known ? 0 : list(r, &l, e);

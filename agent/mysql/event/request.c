@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-struct waiter {
+struct event_waiter {
 	sem_t done;
 	struct buf *body;
 	int status;
@@ -16,7 +16,7 @@ struct waiter {
 
 static void on_answer(void *waiter, int status, struct slice body)
 {
-	struct waiter *w = waiter;
+	struct event_waiter *w = waiter;
 
 	buf_append(w->body, body.p, body.n);
 	w->status = buf_ok(w->body) ? status : ERR_NOMEM;
@@ -27,7 +27,7 @@ int event_request(struct service *svc, const struct sql_request *head, const cha
 		  const struct value *param, struct slice origin, struct buf *body,
 		  struct sql_answer *ret_answer, struct err *e)
 {
-	struct waiter w = {.body = body};
+	struct event_waiter w = {.body = body};
 	struct server_request request;
 
 	sem_init(&w.done, 0, 0);

@@ -58,7 +58,7 @@ static void on_error(struct mysql_session *s, unsigned number, const char *state
 		my_refuse(&runner_of(s)->error, number, state, "%s", text);
 }
 
-static int on_result(struct mysql_session *s, const struct result *r, struct err *e)
+static int on_result(struct mysql_session *s, const struct client_result *r, struct err *e)
 {
 	(void)s, (void)e;
 	return r->continued || r->continues;

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-const struct frame *routine_frame(const struct routines *r)
+const struct routine_frame *routine_frame(const struct routines *r)
 {
-	const struct frame *f = r->wants != WANTS_TURN ? r->top : NULL;
+	const struct routine_frame *f = r->wants != WANTS_TURN ? r->top : NULL;
 
 	/* Arguments belong to the caller's statement. */
 	while (f && !f->begun)
@@ -15,14 +15,14 @@ const struct frame *routine_frame(const struct routines *r)
 /* Is a function on its way, also one that has called a procedure? */
 static bool in_function(const struct routines *r)
 {
-	const struct frame *f = r->top;
+	const struct routine_frame *f = r->top;
 
 	while (f && !(f->begun && f->code.create->word == W_FUNCTION))
 		f = f->outer;
 	return f != NULL;
 }
 
-void routine_go(struct frame *f, uint32_t to)
+void routine_go(struct routine_frame *f, uint32_t to)
 {
 	while (f->handlings_n) {
 		const struct code_handler *h = f->handlings[f->handlings_n - 1].handler;
@@ -47,7 +47,7 @@ void routine_yield(struct routines *r)
 
 /* --- steps that need SQLite --- */
 
-static void put_expression(struct frame *f, const char *before, const struct ast *x,
+static void put_expression(struct routine_frame *f, const char *before, const struct ast *x,
 			   const char *after)
 {
 	struct slice text = frame_text(f, x);
@@ -60,7 +60,7 @@ static void put_expression(struct frame *f, const char *before, const struct ast
 static void ask_expression(struct routines *r, const char *before, const struct ast *x,
 			   const char *after, enum wants wants)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 
 	buf_clear(&f->text);
 	buf_put_text(&f->text, "SELECT ");
@@ -71,7 +71,7 @@ static void ask_expression(struct routines *r, const char *before, const struct 
 /* Evaluates the value of a CASE once, and asks for the step at which to go on. */
 static void ask_branch(struct routines *r, const struct ast *with)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	const struct code *c = &f->code;
 	uint32_t at = f->at;
 
@@ -95,7 +95,7 @@ static const char *scope_of(const struct ast *x, struct slice text)
 
 static void run_statement(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	struct slice text = frame_text(f, s->x);
 	enum ast_kind kind = s->x->kind;
 
@@ -117,7 +117,7 @@ static void run_statement(struct routines *r, const struct code_step *s)
 
 static void open_cursor(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 
 	if (f->cursors[s->to].open)
 		routine_refuse(r, 1325, "24000", "Cursor is already open");
@@ -127,7 +127,7 @@ static void open_cursor(struct routines *r, const struct code_step *s)
 
 static void close_cursor(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	struct opened *cursor = &f->cursors[s->to];
 
 	if (!cursor->open && s->kind == CODE_CLOSE) {
@@ -141,7 +141,7 @@ static void close_cursor(struct routines *r, const struct code_step *s)
 static void set(struct routines *r, const struct code_step *s)
 {
 	const struct my_type whole = my_type(MY_BIGINT);
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	int64_t i;
 
 	if (s->x && !routine_simple(f, s->x, &i)) {
@@ -157,7 +157,7 @@ static void set(struct routines *r, const struct code_step *s)
 
 static void test(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	int64_t i;
 
 	if (s->with)
@@ -171,7 +171,7 @@ static void test(struct routines *r, const struct code_step *s)
 /* CODE_COUNT and CODE_BEYOND. */
 static void count(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	struct value *i = &f->locals[s->name].value, bound = f->locals[s->name - 1].value;
 	bool down = s->x->flags & AST_F_DESC;
 
@@ -188,7 +188,7 @@ static void count(struct routines *r, const struct code_step *s)
 }
 
 /* The end of a handler. */
-static void resume(struct frame *f, const struct code_step *s)
+static void resume(struct routine_frame *f, const struct code_step *s)
 {
 	uint32_t to = s->to;
 
@@ -201,7 +201,7 @@ static void resume(struct frame *f, const struct code_step *s)
 
 static void step(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 
 	switch (s->kind) {
 	case CODE_RUN:
@@ -254,7 +254,7 @@ static void step(struct routines *r, const struct code_step *s)
 
 void routine_step(struct routines *r)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 
 	if (!f->begun)
 		routine_begin(r, NULL);
@@ -275,7 +275,7 @@ static uint32_t number_in(const struct sql_result *rows)
 
 static void set_value(struct routines *r, const struct sql_result *rows)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	struct rd values = rows->values;
 	struct value v = rows->rows_n ? value_get(&values) : value_null();
 	const struct plan *d = r->plan;
@@ -293,7 +293,7 @@ bool routine_evaluates(const struct routines *r)
 
 bool routine_rows(struct routines *r, const struct sql_result *rows)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	const struct code_step *s = f->begun ? &f->code.steps[f->at] : NULL;
 	enum wants wants = r->wants;
 

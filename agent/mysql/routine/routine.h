@@ -55,7 +55,7 @@ struct routines {
 	struct slice statement;
 	struct err error;
 
-	struct frame *top;
+	struct routine_frame *top;
 	unsigned depth;
 	enum wants wants;
 	uint64_t affected; /* by all statements; with mysql_compat, by the last one */
@@ -81,7 +81,7 @@ void routine_step(struct routines *r);
 /* Instead of a step: a statement without effect, during which other clients are served. */
 void routine_yield(struct routines *r);
 /* Whose variables the current statement may name; NULL: nobody's. */
-const struct frame *routine_frame(const struct routines *r);
+const struct routine_frame *routine_frame(const struct routines *r);
 
 /* A statement has changed or assigned this many rows. */
 void routine_count(struct routines *r, uint64_t affected);

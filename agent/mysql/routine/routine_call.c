@@ -21,7 +21,7 @@ static void set_modes(struct routines *r, struct slice modes)
 
 void routine_pop(struct routines *r)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 
 	for (uint32_t i = 0; i < f->code.names_n; i++)
 		routine_close(&f->cursors[i]);
@@ -35,7 +35,7 @@ void routine_pop(struct routines *r)
 
 /* --- arguments --- */
 
-static struct slice keep(struct frame *f, struct slice text)
+static struct slice keep(struct routine_frame *f, struct slice text)
 {
 	uint8_t *p = ast_allocate(&f->memory, text.n + 1);
 
@@ -45,13 +45,13 @@ static struct slice keep(struct frame *f, struct slice text)
 }
 
 /* Where the value of an OUT parameter goes. false: it has no place. */
-static bool find_target(const struct routines *r, struct frame *f, const struct call_site *site,
-			const struct ast *x, struct target *ret)
+static bool find_target(const struct routines *r, struct routine_frame *f,
+			const struct call_site *site, const struct ast *x, struct param_target *ret)
 {
-	const struct frame *caller = site->dynamic ? NULL : routine_frame(r);
+	const struct routine_frame *caller = site->dynamic ? NULL : routine_frame(r);
 	bool bound = x->kind == AST_PARAM && x->number < site->params_n;
 
-	*ret = (struct target){.local = CODE_NONE};
+	*ret = (struct param_target){.local = CODE_NONE};
 	if (x->kind == AST_VARIABLE)
 		ret->variable = keep(f, x->text);
 	else if (bound && site->params[x->number].variable.p)
@@ -76,7 +76,7 @@ static uint64_t first_param(const struct ast *x)
 }
 
 /* Those of OUT parameters are read, too. Each ? keeps its place among all of the client's text. */
-static void put_arguments(struct frame *f, const char *sql, const struct ast *first)
+static void put_arguments(struct routine_frame *f, const char *sql, const struct ast *first)
 {
 	const struct ast *last = first;
 	uint64_t before = UINT64_MAX;
@@ -95,7 +95,8 @@ static void put_arguments(struct frame *f, const char *sql, const struct ast *fi
 	buf_append(&f->text, sql + first->at, last->at + last->n - first->at);
 }
 
-static bool take_arguments(struct routines *r, struct frame *f, const struct call_site *site)
+static bool take_arguments(struct routines *r, struct routine_frame *f,
+			   const struct call_site *site)
 {
 	const struct ast *first = called_arguments(site->x),
 			 *parameter = ast_find(f->code.create, AST_PARAMETER);
@@ -129,7 +130,7 @@ static bool take_arguments(struct routines *r, struct frame *f, const struct cal
 
 void routine_begin(struct routines *r, const struct sql_result *rows)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	const struct ast *parameter = ast_find(f->code.create, AST_PARAMETER);
 	const struct plan *d = r->plan;
 	struct rd values = rows ? rows->values : rd_of(slice_str(""));
@@ -150,7 +151,7 @@ void routine_begin(struct routines *r, const struct sql_result *rows)
 
 void routine_end(struct routines *r)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	char name[VARIABLE_NAME_MAX + 2], digits[DECIMAL_TEXT_MAX];
 	struct err e;
 
@@ -160,7 +161,7 @@ void routine_end(struct routines *r)
 		return;
 	}
 	for (uint32_t i = 0; i < f->code.params_n; i++) {
-		const struct target *to = &f->targets[i];
+		const struct param_target *to = &f->targets[i];
 		const struct my_type *type = &f->code.names[i].type;
 		struct value v = f->locals[i].value;
 		if (to->local != CODE_NONE && !routine_store(r, f->outer, to->local, v, type))
@@ -199,7 +200,7 @@ static bool may_nest(struct routines *r, const struct definition *d)
 	struct value most = value_int(0);
 	int64_t same = 0;
 
-	for (const struct frame *f = r->top; f; f = f->outer)
+	for (const struct routine_frame *f = r->top; f; f = f->outer)
 		same += f->begun && slice_eq(f->sql, d->sql);
 	variables_get(r->variables, slice_str("max_sp_recursion_depth"), &most);
 	if (d->word == W_FUNCTION && same > 0) {
@@ -218,7 +219,7 @@ static bool may_nest(struct routines *r, const struct definition *d)
 
 bool routine_push(struct routines *r, const struct definition *d, const struct call_site *site)
 {
-	struct frame *f;
+	struct routine_frame *f;
 	struct err e;
 
 	if (!may_nest(r, d))

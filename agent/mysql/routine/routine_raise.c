@@ -25,8 +25,8 @@ void routine_fail(struct routines *r, const struct err *e)
 }
 
 /* How exactly a condition means it: 0, not at all, to 3, by its number. */
-static unsigned fits(const struct frame *f, const struct code_handler *h, const struct ast *x,
-		     unsigned number, const char *state, bool is_warning)
+static unsigned fits(const struct routine_frame *f, const struct code_handler *h,
+		     const struct ast *x, unsigned number, const char *state, bool is_warning)
 {
 	char text[16];
 
@@ -54,7 +54,7 @@ static unsigned fits(const struct frame *f, const struct code_handler *h, const 
 }
 
 /* The innermost block's handler, and of those the most exact one. */
-static const struct code_handler *handler_of(const struct frame *f, unsigned number,
+static const struct code_handler *handler_of(const struct routine_frame *f, unsigned number,
 					     const char *state, bool is_warning)
 {
 	const struct code_handler *best = NULL;
@@ -81,7 +81,7 @@ static const struct code_handler *handler_of(const struct frame *f, unsigned num
 bool routine_handle(struct routines *r, unsigned number, const char *state, const char *text,
 		    bool is_warning)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	const struct code_handler *h = handler_of(f, number, state, is_warning);
 
 	if (!h)
@@ -102,7 +102,7 @@ bool routine_handle(struct routines *r, unsigned number, const char *state, cons
 /* --- SIGNAL, RESIGNAL --- */
 
 /* code.c has checked that it has five letters. .p NULL: RESIGNAL without one. */
-static struct slice state_of(const struct frame *f, const struct ast *x)
+static struct slice state_of(const struct routine_frame *f, const struct ast *x)
 {
 	if (!x->text.n || x->flags & AST_F_QUOTED)
 		return x->text;
@@ -111,7 +111,7 @@ static struct slice state_of(const struct frame *f, const struct ast *x)
 
 static void raise(struct routines *r, const struct ast *x, unsigned number, struct slice text)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	const struct raised *now = f->handlings_n ? &f->handlings[f->handlings_n - 1].raised : NULL;
 	struct slice by = state_of(f, x);
 	char state[6], message[ERR_TEXT_MAX];
@@ -145,7 +145,7 @@ static void raise(struct routines *r, const struct ast *x, unsigned number, stru
 
 void routine_signal(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	const char *between = "SELECT ";
 
 	buf_clear(&f->text);
@@ -163,7 +163,7 @@ void routine_signal(struct routines *r, const struct code_step *s)
 
 void routine_signalled(struct routines *r, const struct sql_result *rows)
 {
-	const struct frame *f = r->top;
+	const struct routine_frame *f = r->top;
 	const struct ast *signal = f->code.steps[f->at].x;
 	struct rd values = rows->values;
 	struct slice text = {0};
@@ -228,7 +228,7 @@ static const struct raised *warning_of(const struct routines *r, const struct as
 /* Of the error that is being handled, else of the last statement. */
 void routine_diagnose(struct routines *r, const struct ast *x)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	const struct raised *now = f->handlings_n ? &f->handlings[f->handlings_n - 1].raised : NULL;
 	const struct ast *one = x->first;
 	struct raised kept;

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* false: the variables are too much for the node together. */
-static bool hold(struct frame *f, size_t before, size_t now)
+static bool hold(struct routine_frame *f, size_t before, size_t now)
 {
 	if (now <= before)
 		budget_release(before - now);
@@ -17,11 +17,11 @@ static bool hold(struct frame *f, size_t before, size_t now)
 	return true;
 }
 
-bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct value v,
+bool routine_store(struct routines *r, struct routine_frame *f, uint32_t local, struct value v,
 		   const struct my_type *type)
 {
 	struct err fault;
-	struct local *l = &f->locals[local];
+	struct routine_local *l = &f->locals[local];
 	size_t before = l->text.len;
 	int rc = frame_set(f, local, v, type, &fault);
 	bool strict = r->variables->modes & MODE_STRICT;
@@ -51,7 +51,7 @@ bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct v
 bool routine_put(struct routines *r, const struct ast *to, struct value v,
 		 const struct my_type *type)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	char name[VARIABLE_NAME_MAX + 2];
 	struct err e;
 
@@ -68,7 +68,7 @@ bool routine_put(struct routines *r, const struct ast *to, struct value v,
 static void no_data(struct routines *r, bool error)
 {
 	static const char text[] = "No data - zero rows fetched, selected, or processed";
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 
 	if (error) {
 		routine_refuse(r, 1329, "02000", "%s", text);
@@ -158,7 +158,7 @@ void routine_close(struct opened *o)
 
 void routine_fetch(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	struct opened *o = &f->cursors[s->to];
 	uint32_t i = 0;
 
@@ -183,7 +183,7 @@ void routine_fetch(struct routines *r, const struct code_step *s)
 
 void routine_next_row(struct routines *r, const struct code_step *s)
 {
-	struct frame *f = r->top;
+	struct routine_frame *f = r->top;
 	struct opened *o = &f->cursors[f->code.names[s->name].cursor];
 
 	if (!o->open) {

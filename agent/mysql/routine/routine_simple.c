@@ -4,7 +4,7 @@
 
 #define DIGITS_MAX 18
 
-static bool variable(const struct frame *f, const struct ast *x, int64_t *ret)
+static bool variable(const struct routine_frame *f, const struct ast *x, int64_t *ret)
 {
 	uint32_t i = x->first ? CODE_NONE : code_find(&f->code, CODE_VARIABLE, x->text, f->at);
 
@@ -53,7 +53,7 @@ static bool apply(unsigned word, int64_t a, int64_t b, int64_t *ret)
 	}
 }
 
-static bool operation(const struct frame *f, const struct ast *x, int64_t *ret)
+static bool operation(const struct routine_frame *f, const struct ast *x, int64_t *ret)
 {
 	const struct ast *second = x->first->next;
 	int64_t b;
@@ -70,7 +70,7 @@ static bool operation(const struct frame *f, const struct ast *x, int64_t *ret)
 	return x->first->next != NULL;
 }
 
-bool routine_simple(const struct frame *f, const struct ast *x, int64_t *ret)
+bool routine_simple(const struct routine_frame *f, const struct ast *x, int64_t *ret)
 {
 	switch (x->kind) {
 	case AST_INTEGER:

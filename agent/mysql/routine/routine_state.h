@@ -7,13 +7,13 @@
 
 /* --- routine.c --- */
 /* Moves to another step, and leaves the handlers that it is not in. */
-void routine_go(struct frame *f, uint32_t to);
+void routine_go(struct routine_frame *f, uint32_t to);
 /* Has the session run a text as the current step's statement. */
 void routine_ask(struct routines *r, struct slice text, enum wants wants);
 
 /* --- routine_simple.c --- */
 /* The value of an expression on whole numbers. false: SQLite must be asked. */
-bool routine_simple(const struct frame *f, const struct ast *x, int64_t *ret);
+bool routine_simple(const struct routine_frame *f, const struct ast *x, int64_t *ret);
 
 /* --- routine_call.c --- */
 /* The arguments of the call on top have these values; NULL: they are not known yet. */
@@ -25,7 +25,7 @@ void routine_end(struct routines *r);
 
 /* --- routine_rows.c --- */
 /* Converts a value and stores it in a variable of the routine. */
-bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct value v,
+bool routine_store(struct routines *r, struct routine_frame *f, uint32_t local, struct value v,
 		   const struct my_type *type);
 /* The same for a variable of the routine or of the session by its name. */
 bool routine_put(struct routines *r, const struct ast *to, struct value v,

@@ -33,7 +33,7 @@ static bool explain(struct buf *answer, struct sql_result *r, bool compat)
 
 int64_t answer_found_rows(const struct mysql_session *s, uint64_t rows_n)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	int64_t offset = run->d.offset_rows;
 
 	if (run->d.keeps_found_rows)
@@ -52,7 +52,7 @@ int64_t answer_found_rows(const struct mysql_session *s, uint64_t rows_n)
 
 static void put_rows(struct mysql_session *s, struct sql_result *r)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	char text[160];
 	struct err e;
 
@@ -72,16 +72,16 @@ static void put_rows(struct mysql_session *s, struct sql_result *r)
 		prepared_described(s, run->d.names_n ? NULL : r); /* SELECT … INTO has no result */
 		return;
 	}
-	struct result result = {.kind = run->purpose == FOR_FIELDS ? RESULT_FIELDS
-					: run->cursor		   ? RESULT_CURSOR
-								   : RESULT_ROWS,
-				.rows = r,
-				.answer = &run->answer,
-				.plan = &run->d,
-				.prepared = run->prepared,
-				.binary = run->binary,
-				.in_call = s->procedure != NULL,
-				.more = query_has_more(s)};
+	struct client_result result = {.kind = run->purpose == FOR_FIELDS ? RESULT_FIELDS
+					       : run->cursor		  ? RESULT_CURSOR
+									  : RESULT_ROWS,
+				       .rows = r,
+				       .answer = &run->answer,
+				       .plan = &run->d,
+				       .prepared = run->prepared,
+				       .binary = run->binary,
+				       .in_call = s->procedure != NULL,
+				       .more = query_has_more(s)};
 	int rc = s->client->result(s, &result, &e);
 	if (rc < 0)
 		query_fail_err(s, &e);
@@ -101,7 +101,7 @@ static void put_rows(struct mysql_session *s, struct sql_result *r)
 
 void answer_begin_again(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	run->at.p = run->at.end - run->left;
 	if (run->purpose == FOR_PREPARED)
@@ -115,7 +115,7 @@ void answer_begin_again(struct mysql_session *s)
 /* The statement was planned with a schema that has changed since. */
 static void plan_again(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	/* agent/store/transaction/attached.h: the response says which database has changed. */
 	if (a->statement > 0 && a->statement <= run->d.attached_n)
@@ -181,7 +181,7 @@ static bool remember_classes(struct mysql_session *s)
 /* A new database keeps the collation that it was given. */
 static bool keeps_collation(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	if (run->d.kind != PLAN_DATABASE || !run->d.collation)
 		return false;
@@ -277,14 +277,14 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 }
 
 /* The statement itself, and not the COMMIT that it has waited for. */
-static bool met_unnamed_duplicate(const struct run *run, const struct sql_answer *a)
+static bool met_unnamed_duplicate(const struct query_run *run, const struct sql_answer *a)
 {
 	return run->purpose == FOR_QUERY && run->d.hides_duplicate && a->status == ERR_SQL &&
 	       a->detail.reason == REASON_DUPLICATE;
 }
 
 /* The position of the deferred call that the statement has reached, or 0. */
-static uint32_t needed_call(const struct run *run, const struct sql_answer *a)
+static uint32_t needed_call(const struct query_run *run, const struct sql_answer *a)
 {
 	unsigned number = a->detail.number;
 
@@ -318,14 +318,14 @@ static void fail_statement(struct mysql_session *s, const struct sql_answer *a)
 }
 
 /* The request's database, without the number of a user shard. */
-static struct slice database_of(const struct run *run)
+static struct slice database_of(const struct query_run *run)
 {
 	return slice_of(run->database, strcspn(run->database, "~"));
 }
 
 /* A query may only have listed the database, or have had it as the current one, and a DROP may
  * have IF EXISTS. If the statement does need it, its second attempt fails. */
-static bool may_do_without(const struct run *run, const struct sql_answer *a)
+static bool may_do_without(const struct query_run *run, const struct sql_answer *a)
 {
 	return a->detail.reason == REASON_NO_NAMESPACE && run->purpose != FOR_USE &&
 	       (run->d.kind == PLAN_READ || run->d.kind == PLAN_SET || run->d.verb == W_DROP) &&
@@ -352,7 +352,8 @@ enum outcome {
 };
 
 /* `for_catalog`: the request was for definitions, and run.purpose is that of the statement. */
-static enum outcome outcome_of(const struct run *run, const struct sql_answer *a, bool for_catalog)
+static enum outcome outcome_of(const struct query_run *run, const struct sql_answer *a,
+			       bool for_catalog)
 {
 	if (a->status == ERR_OUTDATED)
 		return OUTCOME_OUTDATED;
@@ -379,7 +380,7 @@ static enum outcome outcome_of(const struct run *run, const struct sql_answer *a
 static void continue_statement(struct mysql_session *s, const struct sql_answer *a,
 			       enum outcome outcome)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	switch (outcome) {
 	case OUTCOME_OUTDATED:
@@ -431,7 +432,7 @@ static void continue_statement(struct mysql_session *s, const struct sql_answer 
  * those answers themselves. Every other answer has an outcome. */
 void answer_take(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct sql_answer a = sql_answer_of(run->status, buf_slice(&run->answer.bytes));
 
 	if (s->failover && failover_takes_answer(s, &a))
@@ -464,7 +465,7 @@ void answer_take(struct mysql_session *s)
 /* DDL and statements that wait for others need more than the connection's own state. */
 static bool ends_here(const struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	if (sql_is_fenced(run->identity.sequence))
 		return false;
@@ -477,7 +478,7 @@ static bool ends_here(const struct mysql_session *s)
 
 bool answer_take_here(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct isolation_rows own;
 	struct sql_answer a;
 

@@ -50,7 +50,7 @@ static bool is_for_cluster(const struct mysql_session *s, const char *name)
 }
 
 /* `name` as SET has it: "@@autocommit", "@mine". Those of SET GLOBAL are not the session's. */
-static void track_variable(struct track *t, const char *name)
+static void track_variable(struct session_track *t, const char *name)
 {
 	const struct setting *s;
 
@@ -295,7 +295,7 @@ static int set_for_cluster(struct mysql_session *s, const char *name, struct val
 /* Ends the statement. */
 static void assign_all(struct mysql_session *s, const struct sql_result *r, bool stored)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	const char *name = (const char *)run->d.names.data;
 	struct rd values = r->values;
 	bool autocommit = s->variables.autocommit;
@@ -364,7 +364,7 @@ static void store(struct mysql_session *s, const struct sql_result *r, const jso
 
 void answer_set(struct mysql_session *s, const struct sql_result *r)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	bool into = run->purpose != FOR_SET; /* SELECT … INTO */
 	const char *name = (const char *)run->d.names.data;
 	struct rd values = r->values;

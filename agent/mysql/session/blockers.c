@@ -28,7 +28,7 @@ static struct slice first_text(const struct sql_answer *a)
 
 void blockers_listed(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	if (a->status) {
 		answer_fail(s, a);

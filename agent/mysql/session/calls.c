@@ -107,7 +107,7 @@ static bool lock_name(struct mysql_session *s, const struct ast *x)
 
 static void ask(struct mysql_session *s, const char *sql, uint32_t params_n)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	run->call.params_n = params_n;
 	run->call.params[0] = value_text(slice_str(run->call.name));
@@ -153,7 +153,7 @@ void calls_sleep_until(struct mysql_session *s, uint64_t wake_ms)
 /* Records the call's result, and restarts the statement, which then uses it. */
 static void answer(struct mysql_session *s, struct value v)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	run->answers[run->answers_n++] = v;
 	run->at.p = run->at.end - run->left;
@@ -176,7 +176,7 @@ static void stop_waiting(struct mysql_session *s)
 
 static void try_later(struct mysql_session *s)
 {
-	struct call *k = &s->run.call;
+	struct session_call *k = &s->run.call;
 	uint64_t now_ms = clock_mono_ms();
 
 	if (now_ms >= k->until_ms) {
@@ -236,7 +236,7 @@ static bool is_from_old_node(const struct mysql_session *s, struct slice row)
 static void taken(struct mysql_session *s, struct slice row)
 {
 	struct advisory *all = &s->shared->advisory;
-	struct call *k = &s->run.call;
+	struct session_call *k = &s->run.call;
 
 	if (row.n == 0) {
 		stop_waiting(s);
@@ -258,7 +258,7 @@ static void taken(struct mysql_session *s, struct slice row)
 static void release_next(struct mysql_session *s)
 {
 	struct advisory *all = &s->shared->advisory;
-	struct call *k = &s->run.call;
+	struct session_call *k = &s->run.call;
 	struct advisory_lock *lock = advisory_of(all, s, NULL);
 
 	if (!lock) {
@@ -297,7 +297,7 @@ static void given(struct mysql_session *s)
 
 static void seen(struct mysql_session *s, struct slice row)
 {
-	const struct call *k = &s->run.call;
+	const struct session_call *k = &s->run.call;
 	struct advisory *all = &s->shared->advisory;
 	bool free =
 		row.n != LOCK_ROW_MAX - 1 || (!advisory_held(all, k->name) &&
@@ -313,7 +313,7 @@ static void seen(struct mysql_session *s, struct slice row)
 
 static void begin_sleep(struct mysql_session *s, double wait_s)
 {
-	struct call *k = &s->run.call;
+	struct session_call *k = &s->run.call;
 	double limit_s = time_limit_ms(s) / 1000.0;
 
 	k->too_long = limit_s > 0 && wait_s > limit_s;
@@ -337,11 +337,11 @@ static struct value snapshot_index(const struct mysql_session *s, const struct a
 
 void calls_begin(struct mysql_session *s, const struct ast *call)
 {
-	struct call *k = &s->run.call;
+	struct session_call *k = &s->run.call;
 	const struct ast *first = call->first, *second = first ? first->next : NULL;
 	double wait_s = 0;
 
-	*k = (struct call){.what = call_of(call->text)};
+	*k = (struct session_call){.what = call_of(call->text)};
 	unsigned wanted = k->what == CALL_GET_LOCK ? 2 : k->what != CALL_RELEASE_ALL_LOCKS;
 	unsigned given_n = !first ? 0 : !second ? 1 : second->next ? 3 : 2;
 	if (s->run.answers_n == CALLS_MAX) {
@@ -400,7 +400,7 @@ static bool may_pass(int status)
 
 void calls_answered(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct call *k = &s->run.call;
+	struct session_call *k = &s->run.call;
 	struct sql_result_cursor cursor;
 	struct sql_result r;
 	struct slice row = {0};
@@ -432,7 +432,7 @@ void calls_answered(struct mysql_session *s, const struct sql_answer *a)
 
 void calls_wake(struct mysql_session *s)
 {
-	const struct call *k = &s->run.call;
+	const struct session_call *k = &s->run.call;
 
 	if (s->client->hung_up(s, false))
 		return;

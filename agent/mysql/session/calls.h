@@ -18,7 +18,7 @@
 #include "common/proto/value.h"
 
 /* The call that is being evaluated. */
-struct call {
+struct session_call {
 	enum call_what what;
 	char name[LOCK_NAME_MAX];
 	uint64_t until_ms; /* UINT64_MAX: for ever */

@@ -241,7 +241,7 @@ static bool update_shared(struct mysql_session *s)
 
 void catalogs_read(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	char first_use[256];
 
 	if (++run->tries > QUERY_TRIES_MAX) {
@@ -309,7 +309,7 @@ static void forget_unreachable(struct mysql_session *s, const struct sql_answer 
 
 int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct catalog *catalog;
 
 	forget_unreachable(s, a);

@@ -11,7 +11,7 @@
 #include "agent/mysql/budget.h"
 #include "agent/planner/plan.h"
 
-struct cursor;
+struct wire_cursor;
 struct mysql_prepared;
 struct mysql_session;
 struct shared;
@@ -24,7 +24,7 @@ enum result_kind {
 	RESULT_OUT,	 /* the OUT parameters of a prepared CALL */
 };
 
-struct result {
+struct client_result {
 	enum result_kind kind;
 	struct sql_result *rows;	 /* NULL: a prepared statement has no columns */
 	struct held_answer *answer;	 /* what `rows` points into; may be replaced or taken */
@@ -44,7 +44,7 @@ struct session_client {
 	void (*error)(struct mysql_session *s, unsigned number, const char *state,
 		      const char *text);
 	/* 0: it is complete; 1: some rows must wait for the client (SESSION_SENDS); or an ERR_*. */
-	int (*result)(struct mysql_session *s, const struct result *r, struct err *e);
+	int (*result)(struct mysql_session *s, const struct client_result *r, struct err *e);
 
 	/* LOAD DATA LOCAL: the file arrives through load_packet(). */
 	void (*request_file)(struct mysql_session *s, struct slice name);

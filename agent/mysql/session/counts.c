@@ -88,7 +88,7 @@ static uint64_t guess(struct mysql_session *s, uint64_t changes, uint64_t last_r
 }
 
 /* Did the client let the table generate the id? */
-static bool is_numbered(const struct run *run)
+static bool is_numbered(const struct query_run *run)
 {
 	const struct mysql_prepared *p = run->prepared;
 
@@ -100,7 +100,7 @@ static bool is_numbered(const struct run *run)
 
 uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid, struct rd told)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	uint64_t unused = 0,
 		 *last_id = run->d.hides_id && run->d.ids != IDS_TOLD ? &unused : &s->last_id;
 

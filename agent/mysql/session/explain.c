@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-struct step {
+struct explain_step {
 	struct slice table, key;
 	const char *type; /* NULL: it reads no table */
 };
@@ -20,16 +20,16 @@ static struct slice take_until(struct slice *text, const char *end)
 	return part;
 }
 
-static struct step step_of(struct slice detail)
+static struct explain_step step_of(struct slice detail)
 {
-	struct step s = {.table = {0}};
+	struct explain_step s = {.table = {0}};
 	bool searches = slice_take(&detail, "SEARCH ");
 
 	if ((!searches && !slice_take(&detail, "SCAN ")) || slice_take(&detail, "CONSTANT ROW"))
 		return s;
 	if (slice_take(&detail,
 		       " walk VIRTUAL TABLE")) /* through a key: agent/planner/query/range.h */
-		return (struct step){.type = "range"};
+		return (struct explain_step){.type = "range"};
 	s.table = take_until(&detail, " USING ");
 	s.type = searches ? "ref" : "ALL";
 	if (!slice_take(&detail, " USING "))
@@ -65,7 +65,7 @@ static void put_text(struct buf *to, struct slice text)
 
 static void put_step(struct buf *to, struct slice detail, bool compat)
 {
-	struct step s = step_of(detail);
+	struct explain_step s = step_of(detail);
 	struct value id = value_int(1);
 	char extra[1024];
 
@@ -85,14 +85,14 @@ static void put_step(struct buf *to, struct slice detail, bool compat)
 	put_text(to, slice_str(extra));
 }
 
-struct row {
+struct explain_row {
 	int64_t id, parent;
 	struct slice detail;
 };
 
-static struct row take_row(struct rd *values)
+static struct explain_row take_row(struct rd *values)
 {
-	struct row r = {.id = value_get(values).i, .parent = value_get(values).i};
+	struct explain_row r = {.id = value_get(values).i, .parent = value_get(values).i};
 
 	value_get(values);
 	r.detail = value_get(values).s;
@@ -103,7 +103,7 @@ static struct row take_row(struct rd *values)
  * (agent/planner/query/spelling.h). The client has written none. */
 static uint64_t lookup_rows(struct rd values, uint64_t rows_n)
 {
-	struct row first = take_row(&values), row = first;
+	struct explain_row first = take_row(&values), row = first;
 	bool found = false;
 	uint64_t n = 1;
 
@@ -146,7 +146,7 @@ void explain_rows(struct sql_result *r, bool compat, struct buf *to)
 	uint64_t told = 0;
 	for (uint64_t i = 0; i < r->rows_n && buf_ok(to); i++) {
 		uint64_t skipped = lookup_rows(values, r->rows_n - i);
-		struct row row = take_row(&values);
+		struct explain_row row = take_row(&values);
 		for (uint64_t k = 1; k < skipped; k++)
 			take_row(&values);
 		i += skipped ? skipped - 1 : 0;

@@ -140,7 +140,7 @@ static bool may_define_shards(const struct mysql_session *s)
 
 static bool cover_request(struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	struct failover_record *r = &s->failover->record;
 
 	if (run->step != SQL_STEP_NONE)
@@ -157,7 +157,7 @@ static bool cover_request(struct mysql_session *s)
 static enum failover_intent intent_of(const struct mysql_session *s)
 {
 	const struct failover *f = s->failover;
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	if (f->several || f->wrote || s->procedure || s->load || s->atomic.on ||
 	    f->record.intent == FAILOVER_SEVERAL)
@@ -305,7 +305,7 @@ void failover_note_statement(struct mysql_session *s)
 bool failover_takes_answer(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct failover *f = s->failover;
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	if (run->purpose == FOR_TAKEOVER) {
 		takeover_answered(s, a);

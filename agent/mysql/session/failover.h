@@ -79,7 +79,7 @@ struct failover {
 	bool several;			  /* the current command has several statements */
 	bool wrote;			  /* it has had the response to a write */
 	bool unsent;			  /* the proxy needs the record before the next write */
-	struct takeover takeover;
+	struct session_takeover takeover;
 	struct replayable replayable;
 };
 

@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
-struct found {
+struct found_keys {
 	const struct my_table *t;
 	const struct my_foreign *f;
 	unsigned n;
 };
 
-static void find_own(const struct catalog *c, struct slice name, struct found *ret)
+static void find_own(const struct catalog *c, struct slice name, struct found_keys *ret)
 {
 	const struct catalog_table *t = catalog_table(c, name);
 
@@ -21,7 +21,7 @@ static void find_own(const struct catalog *c, struct slice name, struct found *r
 }
 
 static void find_children(const struct catalog *c, struct slice name, bool deletes,
-			  struct found *ret)
+			  struct found_keys *ret)
 {
 	for (uint32_t i = 0; i < c->tables_n; i++) {
 		const struct my_table *t = &c->tables[i].table;
@@ -65,7 +65,7 @@ static void name_check(const struct catalog *c, struct slice table, struct err *
 void foreign_name(const struct catalog *c, const struct plan *d, struct err *e)
 {
 	struct slice name = d->target;
-	struct found found = {0};
+	struct found_keys found = {0};
 	struct buf b;
 
 	if (!c || !name.n)

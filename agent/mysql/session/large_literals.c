@@ -7,7 +7,7 @@
 
 #define SLOTS 65536 /* twice SQL_PARAMS_MAX */
 
-struct slot {
+struct literal_slot {
 	struct slice literal;
 	uint32_t number; /* of its parameter; 0: the slot is free */
 };
@@ -15,7 +15,7 @@ struct slot {
 struct lifted {
 	struct buf text, params;
 	uint32_t params_n;
-	struct slot *slots;
+	struct literal_slot *slots;
 };
 
 static bool has_unnumbered(struct slice text)
@@ -50,7 +50,7 @@ static void put_parameter(struct lifted *l, struct slice text, size_t from, stru
 	while (l->slots[at].number && !slice_eq(l->slots[at].literal, literal))
 		at = (at + 1) % SLOTS;
 	if (!l->slots[at].number) {
-		l->slots[at] = (struct slot){literal, ++l->params_n};
+		l->slots[at] = (struct literal_slot){literal, ++l->params_n};
 		put_value(&l->params, text, t);
 	}
 	buf_append(&l->text, text.p + from, (size_t)(literal.p - text.p) - from);

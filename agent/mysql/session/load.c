@@ -33,7 +33,7 @@ enum target {
 	TARGET_STAMP = 4,     /* NULL is the current time */
 };
 
-struct load {
+struct load_data {
 	struct load_file file;
 	struct buf head, pieces; /* INSERT INTO t (a, b) VALUES; the text between fields */
 	struct load_part parts[COLUMNS_MAX];
@@ -56,7 +56,7 @@ struct load {
 	char state[6], text[ERR_TEXT_MAX];
 };
 
-void load_free(struct load *l)
+void load_free(struct load_data *l)
 {
 	if (!l)
 		return;
@@ -71,7 +71,7 @@ void load_free(struct load *l)
 
 /* --- the statement --- */
 
-static void add_part(struct load *l, struct slice text, int field, bool ends)
+static void add_part(struct load_data *l, struct slice text, int field, bool ends)
 {
 	if (l->parts_n == COLUMNS_MAX) {
 		l->pieces.failed = true;
@@ -82,14 +82,14 @@ static void add_part(struct load *l, struct slice text, int field, bool ends)
 }
 
 /* The statement as it is read. `fields` has a variable or a column for each field of the file. */
-struct reading {
-	struct load *l;
+struct load_statement {
+	struct load_data *l;
 	const char *sql;
 	const struct ast *fields, *sets;
 };
 
 /* Does one of the assignments before `end` set the column? */
-static bool is_set(const struct reading *r, struct slice column, const struct ast *end)
+static bool is_set(const struct load_statement *r, struct slice column, const struct ast *end)
 {
 	for (const struct ast *set = r->sets; set != end; set = set->next)
 		if (my_name_eq(set->first->text, column))
@@ -99,7 +99,7 @@ static bool is_set(const struct reading *r, struct slice column, const struct as
 
 /* The field that a variable stands for, or a column that `set` or a later assignment replaces. -1:
  * there is none. */
-static int field_of(const struct reading *r, const struct ast *x, const struct ast *set)
+static int field_of(const struct load_statement *r, const struct ast *x, const struct ast *set)
 {
 	int i = 0, found = -1;
 
@@ -113,8 +113,8 @@ static int field_of(const struct reading *r, const struct ast *x, const struct a
 }
 
 /* Cuts the expression's text at the names that stand for fields. */
-static void cut(const struct reading *r, const struct ast *set, const struct ast *x, bool nested,
-		size_t *from)
+static void cut(const struct load_statement *r, const struct ast *set, const struct ast *x,
+		bool nested, size_t *from)
 {
 	int field = nested && x->kind == AST_COLUMN ? -1 : field_of(r, x, set);
 
@@ -126,17 +126,17 @@ static void cut(const struct reading *r, const struct ast *set, const struct ast
 		cut(r, set, child, nested || x->kind == AST_FROM || ast_find(x, AST_FROM), from);
 }
 
-static void put_column(struct load *l, struct slice name)
+static void put_column(struct load_data *l, struct slice name)
 {
 	buf_printf(&l->head, "%s", l->parts_n ? ", " : " (");
 	my_name_print(name, &l->head);
 }
 
-static void read_statement(const struct reading *r, const struct ast *x)
+static void read_statement(const struct load_statement *r, const struct ast *x)
 {
 	const struct ast *table = ast_find(x, AST_TABLE),
 			 *database = ast_find(table, AST_QUALIFIER);
-	struct load *l = r->l;
+	struct load_data *l = r->l;
 
 	/* The client's upload cannot be stopped, so MySQL skips rows that it cannot store. */
 	buf_printf(&l->head, x->flags & AST_F_REPLACE ? "REPLACE INTO " : "INSERT IGNORE INTO ");
@@ -161,7 +161,7 @@ static void read_statement(const struct reading *r, const struct ast *x)
 	buf_printf(&l->head, "%s VALUES ", l->parts_n ? ")" : "");
 }
 
-static void choose_targets(const struct reading *r, const struct my_table *t)
+static void choose_targets(const struct load_statement *r, const struct my_table *t)
 {
 	uint32_t i = 0;
 
@@ -252,10 +252,10 @@ static bool find_catalog(struct mysql_session *s, const struct ast *table,
 	return *ret_catalog;
 }
 
-static struct load *load_new(const struct mysql_session *s, const struct load_format *format)
+static struct load_data *load_new(const struct mysql_session *s, const struct load_format *format)
 {
 	uint64_t bytes = s->shared->conf->request_bytes;
-	struct load *l = calloc(1, sizeof *l);
+	struct load_data *l = calloc(1, sizeof *l);
 
 	if (!l)
 		return NULL;
@@ -271,23 +271,23 @@ static struct load *load_new(const struct mysql_session *s, const struct load_fo
 }
 
 /* false: the statement has been rejected. */
-static bool prepare(struct mysql_session *s, struct load *l, const struct ast *x,
+static bool prepare(struct mysql_session *s, struct load_data *l, const struct ast *x,
 		    const struct catalog *catalog)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	const struct ast *list = ast_find(x, AST_LIST), *sets = ast_find(x, AST_SET),
 			 *skip = ast_find(x, AST_OPTION);
 	const struct catalog_table *t =
 		catalog ? catalog_table(catalog, ast_find(x, AST_TABLE)->text) : NULL;
 	bool listed = list && list->first, named = run->prepared && run->prepared->name[0];
 	struct ast *all = t && !listed ? all_columns(&t->table) : NULL;
-	struct reading r = {.l = l,
-			    .sql = named ? run->prepared->text
-					 : (const char *)run->at.end - run->left,
-			    .fields = listed ? list->first
-				      : all  ? all->next
-					     : NULL,
-			    .sets = sets ? sets->first : NULL};
+	struct load_statement r = {.l = l,
+				   .sql = named ? run->prepared->text
+						: (const char *)run->at.end - run->left,
+				   .fields = listed ? list->first
+					     : all  ? all->next
+						    : NULL,
+				   .sets = sets ? sets->first : NULL};
 
 	l->replaces = x->flags & AST_F_REPLACE;
 	l->file.skip = l->skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
@@ -360,7 +360,7 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 	}
 	format.pairs = load_file_pairs(charset);
 
-	struct load *l = load_new(s, &format);
+	struct load_data *l = load_new(s, &format);
 	if (!l) {
 		query_refuse(s, 1037, "HY001", "Out of memory for LOAD DATA");
 		return;
@@ -378,7 +378,7 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 
 /* --- rows --- */
 
-static void put_field(struct load *l, int i)
+static void put_field(struct load_data *l, int i)
 {
 	const struct load_field *f = &l->file.fields[i];
 	const uint8_t *p = l->file.letters.data + f->at;
@@ -413,7 +413,7 @@ static void put_field(struct load *l, int i)
 	buf_append(&l->sql, "'", 1);
 }
 
-static void put_row(struct load *l)
+static void put_row(struct load_data *l)
 {
 	const char *between = "(";
 
@@ -436,7 +436,7 @@ static void put_row(struct load *l)
 /* A row with too few fields or too many is stored all the same. */
 static void warn_row(struct mysql_session *s, uint64_t row)
 {
-	const struct load *l = s->load;
+	const struct load_data *l = s->load;
 	bool few = l->file.fields_n < l->fields_n;
 	char text[128];
 
@@ -451,7 +451,7 @@ static void warn_row(struct mysql_session *s, uint64_t row)
 }
 
 /* Appends to the error how many rows of a load outside a transaction remain committed. */
-static void report_kept(struct load *l)
+static void report_kept(struct load_data *l)
 {
 	uint64_t kept = l->replaces ? l->finished : l->stored; /* a replaced row counts twice */
 	char skipped[64] = "", unknown[96] = "", end[256];
@@ -472,8 +472,8 @@ static void report_kept(struct load *l)
 
 static void finish(struct mysql_session *s)
 {
-	struct run *run = &s->run;
-	struct load *l = s->load;
+	struct query_run *run = &s->run;
+	struct load_data *l = s->load;
 
 	s->load = NULL;
 	s->warnings.rows_before = 0;
@@ -496,7 +496,7 @@ static void finish(struct mysql_session *s)
 	load_free(l);
 }
 
-static void refuse(struct load *l, unsigned number, const char *state, const char *text)
+static void refuse(struct load_data *l, unsigned number, const char *state, const char *text)
 {
 	l->error = number;
 	snprintf(l->state, sizeof l->state, "%s", state);
@@ -506,7 +506,7 @@ static void refuse(struct load *l, unsigned number, const char *state, const cha
 /* Gives up the single INSERT, of which nothing was done. */
 static void split_into_batches(struct mysql_session *s)
 {
-	struct load *l = s->load;
+	struct load_data *l = s->load;
 
 	l->single = false;
 	l->rows = 0;
@@ -518,7 +518,7 @@ static void split_into_batches(struct mysql_session *s)
 /* Writes the next INSERT, and returns its number of rows; -1: a line is too long. */
 static int put_batch(struct mysql_session *s)
 {
-	struct load *l = s->load;
+	struct load_data *l = s->load;
 	int rows_max = l->single ? SINGLE_ROWS : BATCH_ROWS, n = 0, got = 0;
 	size_t bytes_max = l->single ? 4 * SINGLE_BYTES : BATCH_BYTES;
 
@@ -541,8 +541,8 @@ static int put_batch(struct mysql_session *s)
 /* The next batch, if there are rows for one, or the end. */
 static void go_on(struct mysql_session *s)
 {
-	struct run *run = &s->run;
-	struct load *l = s->load;
+	struct query_run *run = &s->run;
+	struct load_data *l = s->load;
 	bool done = l->file.whole && l->file.at == l->file.text.len;
 
 	if (!l->error && !done && atomic_load(&s->stop))
@@ -562,7 +562,7 @@ static void go_on(struct mysql_session *s)
 
 void load_packet(struct mysql_session *s, struct slice payload)
 {
-	struct load *l = s->load;
+	struct load_data *l = s->load;
 
 	if (payload.n == 0)
 		l->file.whole = true;
@@ -582,7 +582,7 @@ void load_stored(struct mysql_session *s, uint64_t rows, uint64_t last_id)
 	go_on(s);
 }
 
-void load_note_status(struct load *l, int status)
+void load_note_status(struct load_data *l, int status)
 {
 	if (l)
 		l->status = status;
@@ -590,7 +590,7 @@ void load_note_status(struct load *l, int status)
 
 bool load_refused(struct mysql_session *s, unsigned number, const char *state, const char *text)
 {
-	struct load *l = s->load;
+	struct load_data *l = s->load;
 
 	if (!l)
 		return false;

@@ -15,16 +15,16 @@
 
 #include "common/mysql/parse/tree.h"
 
-struct load;
+struct load_data;
 struct mysql_session;
 
 void load_begin(struct mysql_session *s, const struct ast *x);
 void load_packet(struct mysql_session *s, struct slice payload);	    /* empty at the end */
 void load_stored(struct mysql_session *s, uint64_t rows, uint64_t last_id); /* a batch is done */
 /* Notes the ERR_* behind the error that load_refused() is about to get. `l` may be NULL. */
-void load_note_status(struct load *l, int status);
+void load_note_status(struct load_data *l, int status);
 /* true: the client gets the error when it has sent its file, or the load goes on in batches. */
 bool load_refused(struct mysql_session *s, unsigned number, const char *state, const char *text);
-void load_free(struct load *l);
+void load_free(struct load_data *l);
 
 #endif

@@ -14,7 +14,7 @@ void loss_begin(struct mysql_session *s)
 	s->loss = LOSS_WORK;
 }
 
-static bool writes_or_locks(const struct run *run)
+static bool writes_or_locks(const struct query_run *run)
 {
 	const struct plan *d = &run->d;
 

@@ -43,7 +43,7 @@ static bool may_be_prepared(const struct plan *d)
 /* Like query_translate, which replaces run.d. */
 static int translate(struct mysql_session *s, struct mysql_prepared *p, struct err *e)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct lexer at = run->at;
 	size_t left = run->left;
 
@@ -71,7 +71,7 @@ static int translate(struct mysql_session *s, struct mysql_prepared *p, struct e
 void named_evaluated(struct mysql_session *s, const struct sql_result *r)
 {
 	const struct my_type unknown = my_type(MY_UNKNOWN);
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct rd values = r->values;
 
 	run->results.n = 0; /* the function results have been used */
@@ -113,7 +113,7 @@ static struct slice statement_of(const struct mysql_session *s, const struct ast
 
 void named_prepare(struct mysql_session *s, const struct ast *x)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct mysql_prepared *old = find(s, x->text), *p;
 	char name[sizeof p->name];
 	struct err e;
@@ -160,7 +160,7 @@ static void keep_text(struct buf *to, struct slice *text)
 
 /* The variables may change before the statement ends: a function that it calls may do so. Their
  * names are freed with the tree of EXECUTE. */
-static bool keep_values(struct run *run, const struct mysql_prepared *p)
+static bool keep_values(struct query_run *run, const struct mysql_prepared *p)
 {
 	struct buf *to = &run->texts;
 	size_t bytes = 0;

@@ -26,7 +26,7 @@ static void ask_again(struct mysql_session *s, const struct sql_answer *a)
 static void read_snapshot(struct mysql_session *s, struct read_view *p,
 			  const struct isolation_rows *own)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	buf_clear(&run->context);
 	isolation_context_put(&run->context, &(struct isolation_context){.records = p->records,
@@ -61,7 +61,7 @@ bool plain_reads_has_run(const struct mysql_session *s, const struct sql_answer 
 
 bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct read_view *p = read_views_find(s, run->database);
 	struct isolation_rows own;
 	/* The leader could prepare it, or else it had been planned for the snapshot. */
@@ -121,7 +121,7 @@ static uint64_t hash_of(const struct mysql_session *s, const struct sql_answer *
 
 void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	struct read_view *p = read_views_find(s, run->database);
 	struct buf *log = &s->read_log.entries;
 	struct isolation_rows own;
@@ -147,7 +147,7 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 
 void plain_reads_put_context(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	const struct read_view *p = read_views_find(s, run->database);
 	const struct read_log *log = &s->read_log;
 	struct isolation_context c = {.snapshot = p ? p->index : 0,

@@ -24,7 +24,7 @@ struct planning {
 	bool has_names;
 };
 
-struct limits {
+struct planning_limits {
 	struct allowance allowance; /* must be first */
 	struct mysql_session *s;
 	const struct plan_cache *cache;
@@ -127,7 +127,7 @@ static const char *copied_database(void *session, size_t i)
 
 static bool is_slow(struct allowance *a)
 {
-	struct limits *l = (struct limits *)a;
+	struct planning_limits *l = (struct planning_limits *)a;
 	uint64_t now_us = clock_mono_us();
 
 	if (!l->began_us)
@@ -138,7 +138,7 @@ static bool is_slow(struct allowance *a)
 
 static bool is_unwanted(struct allowance *a)
 {
-	struct limits *l = (struct limits *)a;
+	struct planning_limits *l = (struct planning_limits *)a;
 	struct mysql_session *s = l->s;
 	uint64_t now_us = clock_mono_us();
 
@@ -168,10 +168,10 @@ static bool is_long(const struct lexer *at)
 	return t.kind != LEXEME_SYMBOL;
 }
 
-static int plan_within(struct limits *l, struct plan_cache *cache, const struct plan_context *c,
-		       struct err *e)
+static int plan_within(struct planning_limits *l, struct plan_cache *cache,
+		       const struct plan_context *c, struct err *e)
 {
-	struct run *run = &l->s->run;
+	struct query_run *run = &l->s->run;
 	struct lexer at = run->at;
 
 	l->cache = cache;
@@ -188,7 +188,7 @@ static int plan_within(struct limits *l, struct plan_cache *cache, const struct 
 
 static int plan_detached(struct mysql_session *s, const struct plan_context *shared, struct err *e)
 {
-	struct limits l = {.allowance.should_stop = is_unwanted, .s = s};
+	struct planning_limits l = {.allowance.should_stop = is_unwanted, .s = s};
 	struct plan_session session = *shared->session;
 	struct plan_context c = *shared;
 
@@ -217,7 +217,7 @@ static void publish_counts(struct shared_loop *l)
 
 static int plan_anywhere(struct mysql_session *s, struct plan_context *c, struct err *e)
 {
-	struct limits l = {.allowance.should_stop = is_slow, .s = s};
+	struct planning_limits l = {.allowance.should_stop = is_slow, .s = s};
 
 	if (s->planning)
 		return plan_detached(s, c, e);

@@ -14,7 +14,7 @@
 #define LIFTING_ROUNDS 3
 
 /* Records which catalogs the planner uses. */
-struct watch {
+struct catalog_watch {
 	const struct plan_context *c;
 	struct plan_origin origin;
 	bool several;
@@ -26,7 +26,7 @@ struct watch {
 
 /* Another thread may apply a schema change at any time, which outdates the catalog. The planner
  * relies on getting it again, and the store rejects a plan that is outdated. */
-static const struct catalog *stable_catalog(struct watch *w, const char *database)
+static const struct catalog *stable_catalog(struct catalog_watch *w, const char *database)
 {
 	for (unsigned i = 0; i < w->used_n; i++)
 		if (strcasecmp(w->used[i]->database, database) == 0) {
@@ -41,7 +41,7 @@ static const struct catalog *stable_catalog(struct watch *w, const char *databas
 
 static const struct catalog *watch(void *ctx, const char *database)
 {
-	struct watch *w = ctx;
+	struct catalog_watch *w = ctx;
 	const struct catalog *found = stable_catalog(w, database);
 
 	if (found) {
@@ -104,7 +104,7 @@ bool plans_need_newest(const struct mysql_session *s)
 }
 
 /* Will the statement's request be rejected if its definitions are outdated (SQL_SCHEMA)? */
-static bool is_checked(const struct plan *d, const struct watch *w)
+static bool is_checked(const struct plan *d, const struct catalog_watch *w)
 {
 	const char *database = d->database[0] ? d->database : w->c->session->database;
 
@@ -117,7 +117,8 @@ static bool is_checked(const struct plan *d, const struct watch *w)
 /* An error such as "no such table" comes from this node's definitions alone, so a linearizable
  * or a proxy's session reads them again first. Calls of routines have a cheaper check in
  * procedure.c. */
-static int translate_watched(struct plan *d, struct lexer *l, struct watch *w, struct err *e)
+static int translate_watched(struct plan *d, struct lexer *l, struct catalog_watch *w,
+			     struct err *e)
 {
 	struct plan_context watched = *w->c;
 
@@ -157,7 +158,7 @@ int plans_next(struct plan_cache *cache, struct plan *d, struct lexer *l,
 		return 1;
 	}
 	struct plan_context own = *c;
-	struct watch w = {.c = &own, .d = d};
+	struct catalog_watch w = {.c = &own, .d = d};
 	own.lifting = found == PLAN_CACHE_MISS ? &cache->lifting : NULL;
 	int rc = translate_watched(d, l, &w, e);
 	d->hinted_ms = time_limit_hinted_ms(sql);

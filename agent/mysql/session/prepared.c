@@ -104,12 +104,12 @@ void prepared_describe(struct mysql_session *s)
 
 void prepared_described(struct mysql_session *s, struct sql_result *rows)
 {
-	struct result result = {.kind = RESULT_PREPARED,
-				.rows = rows,
-				.answer = &s->run.answer,
-				.plan = &s->run.d,
-				.prepared = s->run.prepared,
-				.binary = true};
+	struct client_result result = {.kind = RESULT_PREPARED,
+				       .rows = rows,
+				       .answer = &s->run.answer,
+				       .plan = &s->run.d,
+				       .prepared = s->run.prepared,
+				       .binary = true};
 	struct err e;
 	int rc;
 
@@ -175,7 +175,7 @@ bool prepared_expect(struct mysql_prepared *p, uint32_t params_n)
 
 void prepared_prepare(struct mysql_session *s, struct slice sql)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct mysql_prepared *p = prepared_keep(s, sql);
 
 	if (!p)
@@ -188,7 +188,7 @@ void prepared_prepare(struct mysql_session *s, struct slice sql)
 
 void prepared_go_on(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct mysql_prepared *p = run->prepared;
 	struct err e;
 

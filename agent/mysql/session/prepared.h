@@ -27,9 +27,9 @@ struct mysql_prepared {
 	uint32_t id, params_n;
 	struct param *params;
 	size_t long_bytes;
-	bool has_long_data;    /* for its next execution */
-	struct cursor *cursor; /* belongs to the wire layer */
-	bool has_rows;	       /* the client has not fetched the cursor's end */
+	bool has_long_data;	    /* for its next execution */
+	struct wire_cursor *cursor; /* belongs to the wire layer */
+	bool has_rows;		    /* the client has not fetched the cursor's end */
 	/* For saved.h: what has happened since it last looked, and what it has noted. */
 	bool used, changed;
 	bool saved, unfinished;

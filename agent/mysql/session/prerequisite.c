@@ -16,7 +16,7 @@ void prerequisite_done(struct prerequisite *t)
 void prerequisite_send(struct mysql_session *s, const struct prerequisite_request *r)
 {
 	struct prerequisite *t = &s->prerequisite;
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	prerequisite_done(t);
 	t->then = r->then;
@@ -51,7 +51,7 @@ void prerequisite_send(struct mysql_session *s, const struct prerequisite_reques
 void prerequisite_answered(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct prerequisite *t = &s->prerequisite;
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	void (*then)(struct mysql_session *, const struct sql_answer *) = t->then;
 
 	plan_done(&run->d);

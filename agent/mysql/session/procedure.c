@@ -45,7 +45,7 @@ struct procedure {
 	uint64_t until_ms;  /* UINT64_MAX: for ever */
 };
 
-const struct frame *procedure_frame(const struct procedure *p)
+const struct routine_frame *procedure_frame(const struct procedure *p)
 {
 	return p ? routine_frame(&p->routines) : NULL;
 }
@@ -90,7 +90,7 @@ bool procedure_in_function(const struct procedure *p, unsigned *ret_depth)
 static void leave(struct mysql_session *s)
 {
 	struct suspended *caller = s->procedure->top;
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	routine_pop(&s->procedure->routines);
 	memcpy(s->database, caller->database, sizeof s->database);
@@ -121,7 +121,7 @@ void procedure_free(struct mysql_session *s)
 static void put_column(const struct mysql_session *s, uint32_t i, struct buf *names,
 		       struct buf *values, struct plan *told)
 {
-	const struct frame *f = s->procedure->routines.top;
+	const struct routine_frame *f = s->procedure->routines.top;
 	const struct code_name *parameter = &f->code.names[i];
 	struct value v = f->locals[i].value;
 	char digits[DECIMAL_TEXT_MAX];
@@ -143,7 +143,7 @@ static void put_column(const struct mysql_session *s, uint32_t i, struct buf *na
  * false: no memory. */
 static bool send_out(struct mysql_session *s)
 {
-	struct frame *f = s->procedure->routines.top;
+	struct routine_frame *f = s->procedure->routines.top;
 	struct held_answer converted = {0};
 	struct buf names, values;
 	uint32_t n = 0;
@@ -164,11 +164,11 @@ static bool send_out(struct mysql_session *s)
 				  .names = rd_of(buf_slice(&names)),
 				  .rows_n = 1,
 				  .values = rd_of(buf_slice(&values))};
-	struct result result = {.kind = RESULT_OUT,
-				.rows = &rows,
-				.answer = &converted,
-				.plan = &told,
-				.binary = true};
+	struct client_result result = {.kind = RESULT_OUT,
+				       .rows = &rows,
+				       .answer = &converted,
+				       .plan = &told,
+				       .binary = true};
 	bool good = told.columns && buf_ok(&names) && buf_ok(&values) &&
 		    s->client->result(s, &result, &e) == 0;
 	buf_done(&converted.bytes);
@@ -200,9 +200,9 @@ static void end_procedure(struct mysql_session *s)
 static void end_function(struct mysql_session *s)
 {
 	struct suspended *caller = s->procedure->top;
-	const struct frame *f = s->procedure->routines.top;
+	const struct routine_frame *f = s->procedure->routines.top;
 	uint32_t i = f->code.params_n;
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	if (!results_keep(&caller->results, caller->call_at, &f->code.names[i].type,
 			  f->locals[i].value)) {
@@ -224,7 +224,7 @@ static void end_function(struct mysql_session *s)
 
 static void run_statement(struct mysql_session *s, const struct routines *r)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	s->procedure->asked_ms = clock_mono_ms();
 	run->at = lexer_of(r->statement, false);
@@ -384,7 +384,7 @@ static struct procedure *procedure_new(struct mysql_session *s)
 static void enter(struct mysql_session *s, const struct ast *x, const struct definition *d,
 		  const char *database)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	const struct mysql_prepared *prepared = run->prepared;
 	const char *definer = attributes_runs_as(&d->attributes);
 	enum definer_state state = definer ? access_definer(s, definer) : DEFINER_UNKNOWN;

@@ -35,7 +35,7 @@ void procedure_block(struct mysql_session *s, const struct ast *x);
 /* Runs the next step. */
 void procedure_next(struct mysql_session *s);
 /* The frame whose variables the current statement may use; NULL: none. */
-const struct frame *procedure_frame(const struct procedure *p);
+const struct routine_frame *procedure_frame(const struct procedure *p);
 /* The routine nesting depth of the current statement. */
 unsigned procedure_depth(const struct procedure *p);
 /* The depth of the innermost function's statements; 0: there is none. */

@@ -25,7 +25,7 @@ static bool concerns(const struct mysql_session *s, const struct mysql_session *
 }
 
 /* From the node's list of sessions, since another thread may have the connection. */
-static void put_info(struct buf *b, struct session *listed, bool full)
+static void put_info(struct buf *b, struct listed_session *listed, bool full)
 {
 	char text[SESSION_STATEMENT_MAX + 1];
 
@@ -35,7 +35,7 @@ static void put_info(struct buf *b, struct session *listed, bool full)
 	buf_printf(b, ",1,%d),''))", full ? SESSION_STATEMENT_MAX : 100);
 }
 
-struct listing {
+struct process_listing {
 	const struct mysql_session *asker;
 	struct buf *sql;
 	const char *between;
@@ -43,7 +43,7 @@ struct listing {
 
 static void put_row(struct mysql_session *at, void *listing)
 {
-	struct listing *l = listing;
+	struct process_listing *l = listing;
 	const struct mysql_session *s = l->asker;
 	struct buf *b = l->sql;
 	char name[USER_MAX + 64];
@@ -74,7 +74,7 @@ static void select_rows(struct mysql_session *s, const char *items, struct buf *
 	session_begin(s->listed, query_text(s));
 	buf_init(ret_sql, SQL_REQUEST_BYTES_MAX);
 	buf_printf(ret_sql, "SELECT %s FROM (VALUES ", items);
-	shared_visit(s->shared, s->loop, put_row, &(struct listing){s, ret_sql, ""});
+	shared_visit(s->shared, s->loop, put_row, &(struct process_listing){s, ret_sql, ""});
 	buf_printf(ret_sql, ") ORDER BY 1 DESC");
 }
 

@@ -38,7 +38,7 @@ const char *query_database(const struct mysql_session *s)
 
 void query_choose_database(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	const char *name = run->d.database[0] ? run->d.database : query_database(s);
 
 	bool is_gone = run->vanished.n && !run->d.names_tables &&
@@ -102,7 +102,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.has_account = access_definer_is_valid,
 		.ctx = s,
 	};
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	if (run->prepared && run->purpose == FOR_QUERY && (!s->procedure || context.dynamic)) {
 		context.params = run->prepared->params;
@@ -174,7 +174,7 @@ void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 /* Reports a client's syntax error in MySQL's format. */
 static void place_error(const struct mysql_session *s, struct err *error)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	const struct variables *v = &s->variables;
 	unsigned modes = 0;
 
@@ -212,7 +212,7 @@ void query_fail(struct mysql_session *s, int status, const char *text)
 
 void query_fail_err(struct mysql_session *s, const struct err *e)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	char database[SQL_NAMESPACE_MAX];
 	struct err error = *e;
 	int status = e->code;
@@ -270,7 +270,7 @@ void query_replace(struct mysql_session *s, const char *sql)
 
 bool query_may_write(const struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	/* The service checks statements on users and databases. */
 	return run->d.kind == PLAN_DATABASE ||
@@ -282,7 +282,7 @@ bool query_may_write(const struct mysql_session *s)
  * locks what a SERIALIZABLE transaction reads. */
 static bool takes_locks(const struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	if (!s->in_transaction)
 		return run->d.locks && query_may_write(s) &&
@@ -295,7 +295,7 @@ static bool takes_locks(const struct mysql_session *s)
 
 static void submit_statement(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct err e;
 
 	transaction_begin_implicitly(s);
@@ -435,7 +435,7 @@ static void count_command(struct mysql_session *s)
 
 void query_run(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	run->step = SQL_STEP_NONE;
 	run->reads_latest = false;
@@ -518,7 +518,7 @@ static void skip(struct mysql_session *s)
 
 void query_step(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct err e;
 
 	run->purpose = FOR_QUERY;
@@ -559,7 +559,7 @@ static bool turn_is_over(unsigned statements_n, uint64_t *began_us)
 	return now_us - *began_us > TURN_US;
 }
 
-void query_reset_attempts(struct run *run)
+void query_reset_attempts(struct query_run *run)
 {
 	run->tries = run->vanished.n = 0;
 	run->counted = false;
@@ -567,7 +567,7 @@ void query_reset_attempts(struct run *run)
 
 void query_go_on(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	uint64_t began_us = 0;
 
 	for (unsigned n = 0; run->again && s->state == SESSION_IDLE; n++) {
@@ -608,7 +608,7 @@ void query_start(struct mysql_session *s, struct slice text)
 
 void query_list_fields(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct err e;
 
 	run->at = lexer_of(buf_slice(&run->sql), false);

@@ -43,7 +43,7 @@ enum after {
 };
 
 /* The current command, statement and request. */
-struct run {
+struct query_run {
 	enum purpose purpose;
 	enum purpose waits; /* FOR_CATALOG: the interrupted purpose */
 	struct mysql_prepared *waits_prepared;
@@ -85,7 +85,7 @@ struct run {
 	uint64_t passes; /* of query_go_on() in this command; tells its statements apart */
 	bool again;	 /* there is another statement to run */
 	bool repeats;	 /* it is the same one, rerun with a call's result: */
-	struct call call;
+	struct session_call call;
 	struct persist persist;
 	struct value answers[CALLS_MAX];
 	uint32_t answers_n;
@@ -94,7 +94,7 @@ struct run {
 };
 
 /* Forgets what the attempts of the previous statement have left. */
-void query_reset_attempts(struct run *run);
+void query_reset_attempts(struct query_run *run);
 /* Starts the statements of `text`, which must outlive them. */
 void query_start(struct mysql_session *s, struct slice text);
 /* Runs statements while run.again is set and the session has nothing to wait for. */

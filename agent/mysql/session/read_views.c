@@ -30,7 +30,7 @@ void read_views_done(struct mysql_session *s)
 	while (s->read_views.first)
 		drop_first(s);
 	s->read_views.on = s->read_views.consistent = false;
-	s->read_views.written = (struct written){0};
+	s->read_views.written = (struct written_set){0};
 }
 
 bool read_views_active(const struct mysql_session *s)
@@ -351,7 +351,7 @@ static void fail_lost(struct mysql_session *s, const struct read_view *p)
 
 bool read_views_route(struct mysql_session *s, bool locks)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	const struct plan *d = &run->d;
 	bool native = s->level == ISOLATION_NATIVE, plain = plain_reads_include(s, locks);
 	bool describes = !d->names_tables && d->schema && s->read_views.consistent;
@@ -431,7 +431,7 @@ static void taken_attached(struct mysql_session *s, const struct sql_answer *a)
 /* The plan may have used definitions that are newer than a snapshot. */
 static void replan(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	if (run->replanned) {
 		read_views_refuse_redefined(s);

@@ -64,7 +64,7 @@ struct read_views {
 	bool consistent;   /* … and began WITH CONSISTENT SNAPSHOT */
 	uint64_t round_ms; /* when it began to refresh idle ones; 0: it does not */
 	enum sql_step end; /* the step that follows read_views_release() */
-	struct written written;
+	struct written_set written;
 	uint64_t stepped_ms; /* when the last step went to the leader */
 };
 

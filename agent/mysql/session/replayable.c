@@ -46,7 +46,7 @@ bool replayable_refuses_effect(struct mysql_session *s)
 
 bool replayable_refuses_request(struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	if (run->step == SQL_STEP_ROLLBACK ||
 	    !(run->identity.sequence || run->purpose == FOR_CALL || run->d.temporary || s->load))
@@ -168,7 +168,7 @@ static bool has_new_leader(const struct mysql_session *s, bool or_none)
 /* A deadlock, a conflict or a time limit is the client's to handle. */
 static bool is_interruption(const struct mysql_session *s, const struct sql_answer *a)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	if (run->step == SQL_STEP_ROLLBACK)
 		return false;
@@ -180,7 +180,7 @@ static bool is_interruption(const struct mysql_session *s, const struct sql_answ
 void replayable_stepped(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct replayable *r = &s->failover->replayable;
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	struct core_view v;
 
 	if (!r->wanted)
@@ -279,7 +279,7 @@ void replayable_begin(struct mysql_session *s, bool in_transaction, bool restore
 
 	r->replaying = true;
 	r->diverged = !restored;
-	s->track = (struct track){0};
+	s->track = (struct session_track){0};
 	if (in_transaction)
 		transaction_enter(s);
 	r->undone = 0;

@@ -12,7 +12,7 @@
 
 static bool may_stream(const struct mysql_session *s, uint32_t flags)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	const struct plan *d = &run->d;
 	unsigned others = (d->warned > 0) + d->finds_rows + (d->assigned_n ? 2 : 0);
 
@@ -65,17 +65,17 @@ static void keep_snapshots(struct mysql_session *s, const struct sql_answer *a)
 /* Returns as session_client.result. */
 static int show(struct mysql_session *s, struct sql_result *rows, struct err *e)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct result_parts *p = &s->parts;
-	struct result result = {.kind = run->cursor ? RESULT_CURSOR : RESULT_ROWS,
-				.rows = rows,
-				.answer = &run->answer,
-				.plan = &run->d,
-				.prepared = run->prepared,
-				.binary = run->binary,
-				.more = !p->stream.id && query_has_more(s),
-				.continued = p->rows_n > 0,
-				.continues = p->stream.id != 0};
+	struct client_result result = {.kind = run->cursor ? RESULT_CURSOR : RESULT_ROWS,
+				       .rows = rows,
+				       .answer = &run->answer,
+				       .plan = &run->d,
+				       .prepared = run->prepared,
+				       .binary = run->binary,
+				       .more = !p->stream.id && query_has_more(s),
+				       .continued = p->rows_n > 0,
+				       .continues = p->stream.id != 0};
 
 	p->rows_n += rows->rows_n;
 	if (rows->truncated)
@@ -86,7 +86,7 @@ static int show(struct mysql_session *s, struct sql_result *rows, struct err *e)
 	return s->client->result(s, &result, e);
 }
 
-static struct sql_answer answer_of(const struct run *run)
+static struct sql_answer answer_of(const struct query_run *run)
 {
 	return sql_answer_of(run->status, buf_slice(&run->answer.bytes));
 }
@@ -142,7 +142,7 @@ static int show_last(struct mysql_session *s, const struct sql_answer *a, struct
 
 void result_parts_end(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct sql_answer a = answer_of(run);
 	struct err e = s->parts.error;
 

@@ -120,7 +120,7 @@ void session_done(struct mysql_session *s)
 
 void session_rest(struct mysql_session *s, size_t keep_bytes)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	budget_clear(&run->answer);
 	buf_trim(&run->answer.bytes, keep_bytes);
@@ -171,7 +171,7 @@ void session_follow_settings(struct mysql_session *s)
 
 void session_new_command(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	run->at = lexer_of(slice_str(""), false);
 	run->purpose = FOR_QUERY;
@@ -200,7 +200,7 @@ void session_query(struct mysql_session *s, struct slice sql)
  * out. */
 void session_use(struct mysql_session *s, const char *database)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 
 	if (shared_has_database(s->loop, database) ||
 	    strcasecmp(database, "information_schema") == 0 || strcasecmp(database, "mysql") == 0) {

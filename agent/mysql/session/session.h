@@ -51,7 +51,7 @@ enum session_state {
 };
 
 /* What has changed since the last OK, for clients that track the session's state. */
-struct track {
+struct session_track {
 	bool any, database;
 	uint8_t settings[SETTINGS_MAX / 8]; /* a bit for each, as setting_at counts them */
 };
@@ -81,10 +81,10 @@ struct mysql_session {
 	bool is_event;		  /* it runs scheduled events */
 	uint16_t block_collation; /* of variables outside routines; 0: utf8mb4_bin */
 
-	struct run run;
+	struct query_run run;
 	struct result_parts parts;
 	char info[SESSION_INFO_MAX];	/* sent with the next OK */
-	struct load *load;		/* the client is sending a file */
+	struct load_data *load;		/* the client is sending a file */
 	struct procedure *procedure;	/* a stored routine is running */
 	struct planning *planning;	/* it has moved (planning.h); else NULL */
 	struct temporaries temporaries; /* remembers which names the connection has used */
@@ -129,7 +129,7 @@ struct mysql_session {
 	struct locked locked; /* by LOCK TABLES */
 	struct read_lock read_lock;
 	struct warnings warnings;
-	struct track track;
+	struct session_track track;
 };
 
 /* *s must be all zero. It joins the loop, whose lock the caller holds, and gets the next id. */

@@ -20,7 +20,7 @@
  * must not be reported as an error that invites a retry. */
 void submit_keep_answer(struct mysql_session *s, int status, struct slice body)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	bool done = status == 0 && run->identity.sequence != 0;
 
 	result_parts_note(s, status, body);
@@ -41,7 +41,7 @@ void submit_keep_answer(struct mysql_session *s, int status, struct slice body)
 }
 
 /* A COMMIT or ROLLBACK may find the plan of an earlier query in run->d. */
-static unsigned attached_of(const struct run *run)
+static unsigned attached_of(const struct query_run *run)
 {
 	return run->step < SQL_STEP_COMMIT ? run->d.attached_n : 0;
 }
@@ -49,7 +49,7 @@ static unsigned attached_of(const struct run *run)
 /* Fills run.attached, and returns the newest entry that one of those databases was planned with. */
 static uint64_t put_attached(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	uint64_t newest = 0;
 
 	buf_clear(&run->attached);
@@ -73,7 +73,7 @@ static uint64_t put_attached(struct mysql_session *s)
  * lets the query see offline writes. */
 static bool is_confirmed_query(const struct mysql_session *s, enum sql_level level)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	return level == SQL_LINEARIZABLE && run->purpose == FOR_QUERY && run->d.kind == PLAN_READ &&
 	       run->d.schema && !run->d.falls_back && !s->variables.defaults.replica;
@@ -102,7 +102,7 @@ static enum sql_mode mode_of(const struct mysql_session *s, enum sql_level level
  * never older than what the session has seen. */
 static enum sql_level level_of(const struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	enum sql_level level = s->variables.read_consistency;
 
 	if (run->step != SQL_STEP_NONE)
@@ -120,7 +120,7 @@ static enum sql_level level_of(const struct mysql_session *s)
 }
 
 /* COMMIT and ROLLBACK carry no statements: those in run->d may be waiting for them. */
-static unsigned statements_of(const struct run *run)
+static unsigned statements_of(const struct query_run *run)
 {
 	bool ends = run->step == SQL_STEP_COMMIT || run->step == SQL_STEP_ROLLBACK;
 
@@ -131,7 +131,7 @@ static unsigned statements_of(const struct run *run)
  * twice. */
 static void identify(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct client_identity *own = &s->identity;
 	bool once =
 		run->step == SQL_STEP_COMMIT ||
@@ -152,7 +152,7 @@ static void identify(struct mysql_session *s)
 }
 
 /* Returns their number. */
-static uint32_t put_params(const struct run *run, unsigned statement, struct buf *b)
+static uint32_t put_params(const struct query_run *run, unsigned statement, struct buf *b)
 {
 	const struct value *values = run->purpose == FOR_CALL ? run->call.params : run->d.values;
 	uint32_t n = run->purpose == FOR_CALL ? run->call.params_n : run->d.params_of[statement];
@@ -194,7 +194,7 @@ static void put_statement(struct mysql_session *s, unsigned i)
 /* For the catalog, SQLite must read the whole schema. CHECK TABLE cannot be stopped promptly. */
 static bool may_be_short_read(const struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	return run->d.kind == PLAN_READ && run->d.verb != W_CHECK && !s->planning &&
 	       run->body.len <= HERE_BYTES_MAX &&
@@ -202,7 +202,7 @@ static bool may_be_short_read(const struct mysql_session *s)
 }
 
 /* SHOW TABLES counts too, so that a dump fails even before the first table exists. */
-static bool uses_rows(const struct run *run)
+static bool uses_rows(const struct query_run *run)
 {
 	return run->purpose != FOR_CATALOG && run->purpose != FOR_PREREQUISITE &&
 	       run->purpose != FOR_USE && run->d.kind != PLAN_DATABASE &&
@@ -211,7 +211,7 @@ static bool uses_rows(const struct run *run)
 
 void submit_query(struct mysql_session *s, uint32_t flags)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	unsigned statements_n = statements_of(run);
 
 	identify(s);

@@ -7,7 +7,7 @@
 
 static void submit(struct mysql_session *s, const struct sql_request *head, uint32_t timeout_ms)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	struct sql_writer w;
 
 	budget_clear(&run->answer);
@@ -61,7 +61,7 @@ static void conclude(struct mysql_session *s)
 {
 	struct failover *f = s->failover;
 	struct failover_record *r = &f->record;
-	struct takeover *t = &f->takeover;
+	struct session_takeover *t = &f->takeover;
 
 	if (t->last_sequence > r->sequence) {
 		r->outcome = outcome_of(f);
@@ -95,7 +95,7 @@ static void conclude(struct mysql_session *s)
 
 static void fence_next(struct mysql_session *s)
 {
-	struct takeover *t = &s->failover->takeover;
+	struct session_takeover *t = &s->failover->takeover;
 
 	if (t->next == t->namespaces.len) {
 		conclude(s);
@@ -128,12 +128,12 @@ void takeover_begin(struct mysql_session *s, uint64_t old_client, enum takeover_
 		    takeover_then *then)
 {
 	const struct failover_record *r = &s->failover->record;
-	struct takeover *t = &s->failover->takeover;
+	struct session_takeover *t = &s->failover->takeover;
 	bool holds_work = command != TAKEOVER_IDLE || r->unsure || r->transaction == FAILOVER_BEGUN;
 	struct err e;
 
 	INVARIANT(old_client != s->identity.client && s->identity.sequence == 0 && !s->open);
-	*t = (struct takeover){.then = then, .command = command, .old_client = old_client};
+	*t = (struct session_takeover){.then = then, .command = command, .old_client = old_client};
 	buf_init(&t->namespaces, SQL_REQUEST_BYTES_MAX);
 	if (holds_work && list_namespaces(s, &t->namespaces, &e) < 0)
 		then(s, &e);
@@ -143,7 +143,7 @@ void takeover_begin(struct mysql_session *s, uint64_t old_client, enum takeover_
 
 static void take_fence(struct failover *f, const struct sql_answer *a)
 {
-	struct takeover *t = &f->takeover;
+	struct session_takeover *t = &f->takeover;
 	struct sql_result_cursor results;
 	struct sql_result last, forgotten;
 
@@ -158,7 +158,7 @@ static void take_fence(struct failover *f, const struct sql_answer *a)
 
 void takeover_answered(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct takeover *t = &s->failover->takeover;
+	struct session_takeover *t = &s->failover->takeover;
 	bool fences = s->run.flags & SQL_FENCE;
 	struct err e;
 
@@ -176,7 +176,7 @@ void takeover_answered(struct mysql_session *s, const struct sql_answer *a)
 	}
 }
 
-void takeover_done(struct takeover *t)
+void takeover_done(struct session_takeover *t)
 {
 	buf_done(&t->namespaces);
 }

@@ -18,7 +18,7 @@ typedef void takeover_then(struct mysql_session *s, const struct err *failure);
 /* What becomes of a command that the old node may have received. */
 enum takeover_command { TAKEOVER_IDLE, TAKEOVER_REPEATED, TAKEOVER_ABANDONED };
 
-struct takeover {
+struct session_takeover {
 	takeover_then *then;
 	enum takeover_command command;
 	uint64_t old_client;
@@ -35,6 +35,6 @@ void takeover_catch_up(struct mysql_session *s, uint32_t timeout_ms, takeover_th
 void takeover_begin(struct mysql_session *s, uint64_t old_client, enum takeover_command command,
 		    takeover_then *then);
 void takeover_answered(struct mysql_session *s, const struct sql_answer *a);
-void takeover_done(struct takeover *t);
+void takeover_done(struct session_takeover *t);
 
 #endif

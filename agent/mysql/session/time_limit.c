@@ -89,7 +89,7 @@ bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms)
 /* The leader lets a request wait for locks during three quarters of its time. */
 uint32_t time_limit_with_locks(const struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	bool may_wait = run->d.kind != PLAN_READ || run->flags & SQL_LOCK;
 	uint32_t needed_ms = run->wait_ms + run->wait_ms / 3;
 	uint32_t own_ms = s->shared->conf->request_ms;

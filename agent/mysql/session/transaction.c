@@ -193,7 +193,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 
 uint32_t transaction_flags(struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 
 	if (run->step == SQL_STEP_NONE)
 		return (run->d.kind == PLAN_WRITE || run->d.locks) &&
@@ -310,7 +310,7 @@ void transaction_end_for_autocommit(struct mysql_session *s)
 
 void transaction_ended(struct mysql_session *s)
 {
-	struct run *run = &s->run;
+	struct query_run *run = &s->run;
 	enum after after = run->after;
 	struct err e;
 
@@ -352,7 +352,7 @@ bool transaction_lost_contact(int status)
 /* The transaction of an atomic call is not the client's. */
 static void note_work(struct mysql_session *s)
 {
-	const struct run *run = &s->run;
+	const struct query_run *run = &s->run;
 	bool may_write = run->d.kind == PLAN_WRITE ||
 			 (run->d.kind == PLAN_AUTO && !(run->flags & SQL_PLAIN));
 

@@ -1,6 +1,6 @@
 #include "agent/mysql/session/written.h"
 
-static bool is_known(const struct written *w, const struct plan *d, const struct catalog *c)
+static bool is_known(const struct written_set *w, const struct plan *d, const struct catalog *c)
 {
 	return !d->tables.any && c && !c->partial && !d->temporary && !d->per_user &&
 	       d->schema == c->index && (!w->tables.n || w->schema == c->index);
@@ -25,7 +25,7 @@ static bool follows(const struct my_table *child, struct slice parent)
 	return false;
 }
 
-static void add_table(struct written *w, const struct catalog *c, const struct catalog_table *t)
+static void add_table(struct written_set *w, const struct catalog *c, const struct catalog_table *t)
 {
 	w->tables.any |= !t;
 	if (!t || table_set_has(&w->tables, t->table.name))
@@ -38,7 +38,7 @@ static void add_table(struct written *w, const struct catalog *c, const struct c
 			add_table(w, c, &c->tables[i]);
 }
 
-void written_add(struct written *w, const struct plan *write, const struct catalog *c)
+void written_add(struct written_set *w, const struct plan *write, const struct catalog *c)
 {
 	if (!is_known(w, write, c))
 		w->tables.any = true;
@@ -50,7 +50,8 @@ void written_add(struct written *w, const struct plan *write, const struct catal
 				add_table(w, c, t);
 }
 
-bool written_concerns(const struct written *w, const struct plan *query, const struct catalog *c)
+bool written_concerns(const struct written_set *w, const struct plan *query,
+		      const struct catalog *c)
 {
 	return !is_known(w, query, c) || table_set_meets(&query->tables, &w->tables);
 }

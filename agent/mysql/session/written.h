@@ -13,13 +13,14 @@
 #include "common/mysql/schema/catalog.h"
 
 /* Begins zeroed. */
-struct written {
+struct written_set {
 	struct table_set tables;
 	uint64_t schema; /* the index of the catalog with which they were found */
 };
 
 /* `c` is the newest catalog of the plan's database, or NULL. */
-void written_add(struct written *w, const struct plan *write, const struct catalog *c);
-bool written_concerns(const struct written *w, const struct plan *query, const struct catalog *c);
+void written_add(struct written_set *w, const struct plan *write, const struct catalog *c);
+bool written_concerns(const struct written_set *w, const struct plan *query,
+		      const struct catalog *c);
 
 #endif

@@ -83,10 +83,10 @@ struct mysql_conn {
 	struct buf out;
 	size_t sent;
 	struct packet_out packets;
-	struct rows rows;		 /* the part of a result that is still to be written */
-	bool more;			 /* another response follows it */
-	bool continues;			 /* it is streamed, and `rows` is not its last part */
-	struct cursor *filled, *fetched; /* cursor.h: being opened; sending rows */
+	struct wire_rows rows;		      /* the part of a result that is still to be written */
+	bool more;			      /* another response follows it */
+	bool continues;			      /* it is streamed, and `rows` is not its last part */
+	struct wire_cursor *filled, *fetched; /* cursor.h: being opened; sending rows */
 
 	struct mysql_session session;
 };

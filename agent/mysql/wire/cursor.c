@@ -5,14 +5,14 @@
 
 #include <stdlib.h>
 
-struct cursor {
-	struct rows rows;
+struct wire_cursor {
+	struct wire_rows rows;
 	struct held_answer answer; /* which the rows point into */
 	struct spool *spool;	   /* NULL: `rows` has all */
 	uint64_t left, wanted;	   /* rows in all; of the current fetch */
 };
 
-static void cursor_free(struct cursor *cursor)
+static void cursor_free(struct wire_cursor *cursor)
 {
 	if (!cursor)
 		return;
@@ -38,11 +38,11 @@ void cursor_abandon(struct mysql_conn *c)
 
 int cursor_fill(struct mysql_conn *c, struct err *e)
 {
-	struct rows *rows = &c->rows;
+	struct wire_rows *rows = &c->rows;
 
 	if (!c->filled && !(c->filled = calloc(1, sizeof *c->filled)))
 		return err_set(e, ERR_NOMEM, "no memory for a cursor");
-	struct cursor *cursor = c->filled;
+	struct wire_cursor *cursor = c->filled;
 	int rc = cursor->spool ? 0 : spool_new(&cursor->spool, c->session.shared->conf->data, e);
 	if (rc == 0)
 		rc = spool_add(cursor->spool, rows->left,
@@ -55,7 +55,7 @@ int cursor_fill(struct mysql_conn *c, struct err *e)
 int cursor_open(struct mysql_conn *c, struct mysql_prepared *p, struct held_answer *answer,
 		struct err *e)
 {
-	struct cursor *cursor = c->filled ? c->filled : calloc(1, sizeof *cursor);
+	struct wire_cursor *cursor = c->filled ? c->filled : calloc(1, sizeof *cursor);
 
 	if (!cursor)
 		return err_set(e, ERR_NOMEM, "no memory for a cursor");
@@ -67,11 +67,11 @@ int cursor_open(struct mysql_conn *c, struct mysql_prepared *p, struct held_answ
 	p->cursor = cursor;
 	p->has_rows = true;
 	c->filled = NULL;
-	c->rows = (struct rows){.columns_n = 0};
+	c->rows = (struct wire_rows){.columns_n = 0};
 	return 0;
 }
 
-static int read_spool(struct cursor *cursor, struct err *e)
+static int read_spool(struct wire_cursor *cursor, struct err *e)
 {
 	struct buf *values = &cursor->answer.bytes;
 	int rc = spool_next(cursor->spool, values, &cursor->rows.left, e);
@@ -84,8 +84,8 @@ static int read_spool(struct cursor *cursor, struct err *e)
 
 bool cursor_send(struct mysql_conn *c)
 {
-	struct cursor *cursor = c->fetched;
-	struct rows *rows = &cursor->rows;
+	struct wire_cursor *cursor = c->fetched;
+	struct wire_rows *rows = &cursor->rows;
 	struct err e;
 
 	if (cursor->wanted && rows->left == 0 && read_spool(cursor, &e) < 0) {
@@ -114,7 +114,7 @@ bool cursor_send(struct mysql_conn *c)
 
 void cursor_fetch(struct mysql_conn *c, struct mysql_prepared *p, uint32_t n)
 {
-	struct cursor *cursor = p->cursor;
+	struct wire_cursor *cursor = p->cursor;
 
 	if (!cursor) {
 		query_refuse(&c->session, 1421, "HY000", "The statement (%u) has no open cursor.",

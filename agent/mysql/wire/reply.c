@@ -17,7 +17,7 @@ void reply_ok(struct mysql_session *s, uint64_t affected, uint64_t last_id, bool
 		  warnings_current(&s->warnings), s->info[0] ? s->info : NULL,
 		  buf_ok(&changes) ? buf_slice(&changes) : slice_str(""));
 	buf_done(&changes);
-	s->track = (struct track){0};
+	s->track = (struct session_track){0};
 	s->info[0] = 0;
 }
 
@@ -54,7 +54,7 @@ void reply_request_file(struct mysql_session *s, struct slice name)
 
 /* Sends the statement's id, its parameters and its columns. */
 static void put_prepared(struct mysql_conn *c, const struct mysql_prepared *p,
-			 const struct rows *rows)
+			 const struct wire_rows *rows)
 {
 	struct packet_column param = {
 		.name = slice_str("?"), .type = TYPE_VAR_STRING, .charset = CHARSET_BINARY};
@@ -79,7 +79,7 @@ static void put_prepared(struct mysql_conn *c, const struct mysql_prepared *p,
 }
 
 /* Makes c->rows of the result. */
-static int take_rows(struct mysql_conn *c, const struct result *r, struct err *e)
+static int take_rows(struct mysql_conn *c, const struct client_result *r, struct err *e)
 {
 	if (c->charsets.results) {
 		struct buf converted;
@@ -98,7 +98,7 @@ static int take_rows(struct mysql_conn *c, const struct result *r, struct err *e
 	return rc;
 }
 
-int reply_result(struct mysql_session *s, const struct result *r, struct err *e)
+int reply_result(struct mysql_session *s, const struct client_result *r, struct err *e)
 {
 	struct mysql_conn *c = conn_of(s);
 	uint16_t out_status = conn_status(c, true) | STATUS_OUT_PARAMS;

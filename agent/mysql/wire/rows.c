@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct plan *d, bool binary,
-	      struct err *e)
+int rows_init(struct wire_rows *ret_rows, const struct sql_result *r, const struct plan *d,
+	      bool binary, struct err *e)
 {
-	struct rows rows = {.columns_n = r->columns_n,
-			    .left = r->rows_n,
-			    .values = r->values,
-			    .binary = binary};
+	struct wire_rows rows = {.columns_n = r->columns_n,
+				 .left = r->rows_n,
+				 .values = r->values,
+				 .binary = binary};
 	struct rd names = r->names;
 	bool sure = true;
 	int rc = 0;
@@ -38,7 +38,7 @@ int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct pl
 	return rc;
 }
 
-int rows_continue(struct rows *rows, const struct sql_result *r, struct err *e)
+int rows_continue(struct wire_rows *rows, const struct sql_result *r, struct err *e)
 {
 	struct rd names = r->names, values = r->values;
 
@@ -66,13 +66,13 @@ int rows_continue(struct rows *rows, const struct sql_result *r, struct err *e)
 	return rd_ok(&values) ? 0 : err_set(e, ERR_PROTOCOL, "malformed result");
 }
 
-void rows_done(struct rows *r)
+void rows_done(struct wire_rows *r)
 {
 	free(r->columns);
-	*r = (struct rows){.columns_n = 0};
+	*r = (struct wire_rows){.columns_n = 0};
 }
 
-void rows_put_columns(const struct rows *r, struct packet_out *o, bool with_default)
+void rows_put_columns(const struct wire_rows *r, struct packet_out *o, bool with_default)
 {
 	for (uint32_t i = 0; i < r->columns_n; i++) {
 		struct packet_column p;
@@ -81,7 +81,7 @@ void rows_put_columns(const struct rows *r, struct packet_out *o, bool with_defa
 	}
 }
 
-void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status)
+void rows_put_head(struct wire_rows *r, struct packet_out *o, uint16_t status)
 {
 	packet_begin(o);
 	packet_put_lenenc(o->b, r->columns_n);
@@ -93,7 +93,7 @@ void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status)
 		packet_columns_end(o, status);
 }
 
-static void put_binary_row(struct rows *r, struct packet_out *o)
+static void put_binary_row(struct wire_rows *r, struct packet_out *o)
 {
 	size_t nulls = (r->columns_n + 7 + 2) / 8, at;
 
@@ -115,7 +115,7 @@ static void put_binary_row(struct rows *r, struct packet_out *o)
 	}
 }
 
-bool rows_put(struct rows *r, struct packet_out *o, size_t enough)
+bool rows_put(struct wire_rows *r, struct packet_out *o, size_t enough)
 {
 	while (r->left > 0 && o->b->len < enough && buf_ok(o->b)) {
 		packet_begin(o);

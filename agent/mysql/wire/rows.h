@@ -42,7 +42,7 @@ struct rows_column {
 	bool marks_reals;   /* 5.0, not 5 */
 };
 
-struct rows {
+struct wire_rows {
 	struct rows_column *columns;
 	/* What the planner told; NULL: nothing. Only until the statement has ended. */
 	const struct plan_column *told;
@@ -56,17 +56,17 @@ struct rows {
 
 /* `r` must be of kind ROWS, and its bytes must outlive *ret_rows. `d` tells the columns; NULL: not
  * known. ERR_PROTOCOL: malformed. */
-int rows_init(struct rows *ret_rows, const struct sql_result *r, const struct plan *d, bool binary,
-	      struct err *e);
+int rows_init(struct wire_rows *ret_rows, const struct sql_result *r, const struct plan *d,
+	      bool binary, struct err *e);
 /* Goes on with the next part of the same result. ERR_SQL: a value does not fit its column. */
-int rows_continue(struct rows *rows, const struct sql_result *r, struct err *e);
-void rows_done(struct rows *r);
+int rows_continue(struct wire_rows *rows, const struct sql_result *r, struct err *e);
+void rows_done(struct wire_rows *r);
 /* Writes the number of columns, their descriptions and any packet that ends them. */
-void rows_put_head(struct rows *r, struct packet_out *o, uint16_t status);
+void rows_put_head(struct wire_rows *r, struct packet_out *o, uint16_t status);
 /* with_default: as COM_FIELD_LIST is answered. */
-void rows_put_columns(const struct rows *r, struct packet_out *o, bool with_default);
+void rows_put_columns(const struct wire_rows *r, struct packet_out *o, bool with_default);
 /* Writes rows until the buffer has `enough` bytes. true: all are written. */
-bool rows_put(struct rows *r, struct packet_out *o, size_t enough);
+bool rows_put(struct wire_rows *r, struct packet_out *o, size_t enough);
 
 /* Writes "2024-05-01 12:00:00.5", "12:00:00" … in the binary format; false: the text is no date or
  * time. */
@@ -75,15 +75,15 @@ bool rows_put_moment(struct buf *b, struct slice text, enum packet_type type);
 /* --- between the files of rows --- */
 
 /* Finds a type for the columns that are not sure yet. */
-int rows_guess(struct rows *rows, const struct sql_result *r, struct err *e);
+int rows_guess(struct wire_rows *rows, const struct sql_result *r, struct err *e);
 /* Gives the columns the types that rows->told has, and makes those sure whose values have them. */
-void rows_take_told(struct rows *rows);
+void rows_take_told(struct wire_rows *rows);
 /* Whether a value of a later part has the type that a sure column was told, or that was guessed. */
-bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v);
-bool rows_fits_guess(const struct rows *r, uint32_t i, const struct value *v);
+bool rows_fits_told(const struct wire_rows *r, uint32_t i, const struct value *v);
+bool rows_fits_guess(const struct wire_rows *r, uint32_t i, const struct value *v);
 /* The digits after the point that a value needs as a decimal, up to DECIMAL_SCALE_MAX. */
 uint8_t rows_scale_of(const struct value *v);
-void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_column);
+void rows_describe(const struct wire_rows *r, uint32_t i, struct packet_column *ret_column);
 void rows_put_text(struct buf *b, const struct rows_column *c, const struct value *v);
 /* The value is not NULL. */
 void rows_put_binary(struct buf *b, const struct rows_column *c, const struct value *v);

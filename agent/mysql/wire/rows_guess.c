@@ -8,7 +8,7 @@
 #include <strings.h>
 
 /* The types that a column's values turned out to have. */
-struct seen {
+struct seen_types {
 	bool integer, real, text, blob, no_moment;
 	int64_t least, most;
 	uint8_t scale;		 /* the most digits after the point, of decimals and times */
@@ -68,12 +68,12 @@ static uint8_t second_digits(struct slice moment)
 }
 
 /* Would a client that takes the column for doubles round one of its integers? */
-static bool exceeds_double(const struct seen *s)
+static bool exceeds_double(const struct seen_types *s)
 {
 	return s->integer && (s->most > 1ll << 53 || s->least < -(1ll << 53));
 }
 
-static void see(struct seen *s, const struct value *v)
+static void see(struct seen_types *s, const struct value *v)
 {
 	uint8_t scale = s->wanted == TYPE_NEWDECIMAL			? rows_scale_of(v)
 			: is_moment(s->wanted) && v->type == VALUE_TEXT ? second_digits(v->s)
@@ -102,7 +102,7 @@ static void see(struct seen *s, const struct value *v)
 	}
 }
 
-static enum packet_type inferred(const struct seen *s, const struct declared *d)
+static enum packet_type inferred(const struct seen_types *s, const struct declared *d)
 {
 	if (s->blob)
 		return TYPE_BLOB;
@@ -115,7 +115,7 @@ static enum packet_type inferred(const struct seen *s, const struct declared *d)
 	return d ? d->type : TYPE_VAR_STRING;
 }
 
-static bool fits(const struct seen *s, const struct declared *d, bool is_unsigned)
+static bool fits(const struct seen_types *s, const struct declared *d, bool is_unsigned)
 {
 	int64_t most = is_unsigned && d->most < INT64_MAX ? 2 * d->most + 1 : d->most;
 
@@ -132,7 +132,7 @@ static bool fits(const struct seen *s, const struct declared *d, bool is_unsigne
 	return !s->integer && !s->real;
 }
 
-static void decide(struct rows_column *c, struct slice type, const struct seen *s)
+static void decide(struct rows_column *c, struct slice type, const struct seen_types *s)
 {
 	const struct declared *d = declared_of(type);
 	const uint8_t *comma = type.n ? memchr(type.p, ',', type.n) : NULL;
@@ -155,12 +155,12 @@ static void decide(struct rows_column *c, struct slice type, const struct seen *
 }
 
 /* A string column takes any value. As text, so does a date; and a number may be of any size. */
-bool rows_fits_guess(const struct rows *r, uint32_t i, const struct value *v)
+bool rows_fits_guess(const struct wire_rows *r, uint32_t i, const struct value *v)
 {
 	const struct rows_column *c = &r->columns[i];
 	const struct declared *d = declared_types;
 	const struct declared *end = d + sizeof declared_types / sizeof declared_types[0];
-	struct seen seen = {.wanted = c->type};
+	struct seen_types seen = {.wanted = c->type};
 
 	while (d < end && d->type != c->type)
 		d++;
@@ -174,8 +174,8 @@ bool rows_fits_guess(const struct rows *r, uint32_t i, const struct value *v)
 }
 
 /* The declared type; a column that was told another one has none. */
-static void read_declared(const struct rows *rows, const struct sql_result *r,
-			  struct slice *ret_declared, struct seen *seen)
+static void read_declared(const struct wire_rows *rows, const struct sql_result *r,
+			  struct slice *ret_declared, struct seen_types *seen)
 {
 	struct rd names = r->names;
 
@@ -189,11 +189,11 @@ static void read_declared(const struct rows *rows, const struct sql_result *r,
 	}
 }
 
-int rows_guess(struct rows *rows, const struct sql_result *r, struct err *e)
+int rows_guess(struct wire_rows *rows, const struct sql_result *r, struct err *e)
 {
 	uint32_t n = rows->columns_n;
 	struct rd values = r->values;
-	struct seen *seen = calloc(n + 1, sizeof *seen);
+	struct seen_types *seen = calloc(n + 1, sizeof *seen);
 	struct slice *declared = calloc(n + 1, sizeof *declared);
 
 	if (!seen || !declared) {

@@ -121,7 +121,7 @@ static enum my_base sent_base(const struct plan_column *c)
 										  : c->type.base;
 }
 
-void rows_take_told(struct rows *rows)
+void rows_take_told(struct wire_rows *rows)
 {
 	struct rd values = rows->values;
 
@@ -153,7 +153,7 @@ void rows_take_told(struct rows *rows)
 	}
 }
 
-bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v)
+bool rows_fits_told(const struct wire_rows *r, uint32_t i, const struct value *v)
 {
 	const struct told_type *t = &types[sent_base(&r->told[i])];
 	const struct rows_column *c = &r->columns[i];
@@ -243,7 +243,7 @@ static enum packet_type type_by_length(const struct plan_column *c, enum packet_
 }
 
 /* Where MySQL's description differs from MariaDB's. */
-static void describe_as_mysql(const struct rows *r, const struct plan_column *c,
+static void describe_as_mysql(const struct wire_rows *r, const struct plan_column *c,
 			      struct packet_column *p)
 {
 	const struct my_collation *collation = collation_of(c->type.collation);
@@ -287,7 +287,7 @@ static struct slice shorten(struct slice name)
 	return slice_of(name.p, n);
 }
 
-void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_column)
+void rows_describe(const struct wire_rows *r, uint32_t i, struct packet_column *ret_column)
 {
 	const struct rows_column *c = &r->columns[i];
 	const struct plan_column *told = r->told ? &r->told[i] : NULL;

@@ -30,7 +30,7 @@ static void put_change(struct buf *to, enum change kind, const struct slice *tex
 	buf_done(&data);
 }
 
-void track_write(const struct track *t, const struct variables *v, const char *database,
+void track_write(const struct session_track *t, const struct variables *v, const char *database,
 		 struct buf *to)
 {
 	struct value list, value;

@@ -11,7 +11,7 @@
 #include "agent/mysql/session/session.h"
 
 /* Appends the changes in the protocol's form. */
-void track_write(const struct track *t, const struct variables *v, const char *database,
+void track_write(const struct session_track *t, const struct variables *v, const char *database,
 		 struct buf *to);
 
 #endif

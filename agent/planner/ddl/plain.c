@@ -35,13 +35,13 @@ static bool fill(struct plain_text *p, const char *pattern, const struct ast *fi
 
 #define REMAINDER "(%1-%2*CAST(%1/%2 AS INTEGER))" /* SQLite's % cuts fractions off first */
 
-struct call {
+struct plain_function {
 	const char *name;
 	int arguments;
 	const char *pattern;
 };
 
-static const struct call calls[] = {
+static const struct plain_function calls[] = {
 	{"ABS", 1, "abs(%1)"},
 	{"CHAR_LENGTH", 1, "length(%1)"},
 	{"CHARACTER_LENGTH", 1, "length(%1)"},
@@ -91,7 +91,7 @@ static const struct call calls[] = {
 };
 
 /* In a table's definition, where an argument has the same value each time that it is written. */
-static const struct call calls_of_row[] = {
+static const struct plain_function calls_of_row[] = {
 	{"CEIL", 1, "(CAST(%1 AS INTEGER)+(%1>CAST(%1 AS INTEGER)))"},
 	{"CEILING", 1, "(CAST(%1 AS INTEGER)+(%1>CAST(%1 AS INTEGER)))"},
 	{"DATEDIFF", 2, "CAST(julianday(substr(%1,1,10))-julianday(substr(%2,1,10)) AS INTEGER)"},

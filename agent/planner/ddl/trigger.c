@@ -129,7 +129,7 @@ const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct 
 
 /* --- writing --- */
 
-struct making {
+struct trigger_gen {
 	struct emit *m;
 	const struct catalog *c;
 	const struct my_table *t;
@@ -141,7 +141,7 @@ struct making {
 
 /* Does it fire when the row has been written, though it is a BEFORE trigger? So do those that set
  * something, and all others of this event, which may read what was set. */
-static bool is_behind(const struct making *a, const struct trigger *trigger)
+static bool is_behind(const struct trigger_gen *a, const struct trigger *trigger)
 {
 	for (uint32_t i = 0; i < a->triggers_n; i++)
 		if (a->triggers[i].sets && a->triggers[i].event == trigger->event)
@@ -150,7 +150,7 @@ static bool is_behind(const struct making *a, const struct trigger *trigger)
 }
 
 /* The columns that others have set when it fires. */
-static bool *stored_before(const struct making *a, const struct trigger *trigger)
+static bool *stored_before(const struct trigger_gen *a, const struct trigger *trigger)
 {
 	bool *columns = emit_memory(a->m, a->t->columns_n + 1);
 
@@ -177,7 +177,8 @@ static size_t put_note(struct emit *m, const struct trigger *trigger)
 	return settings_at;
 }
 
-static void put_legacy(const struct making *a, const struct trigger *trigger, const bool *stored)
+static void put_legacy(const struct trigger_gen *a, const struct trigger *trigger,
+		       const bool *stored)
 {
 	struct emit *m = a->m;
 
@@ -195,7 +196,7 @@ static void put_legacy(const struct making *a, const struct trigger *trigger, co
 }
 
 /* Gives the columns of NEW the values that MySQL has there. */
-static void see_row(struct program *p, const struct trigger *trigger, const bool *stored)
+static void see_row(struct rule_program *p, const struct trigger *trigger, const bool *stored)
 {
 	const struct my_table *t = p->row.table;
 	bool inserting = trigger->time == W_BEFORE && trigger->event == W_INSERT;
@@ -219,11 +220,11 @@ static void see_row(struct program *p, const struct trigger *trigger, const bool
 }
 
 /* Returns the state in which the compilation has ended. */
-static struct emit compile(const struct making *a, struct trigger trigger, const bool *stored,
+static struct emit compile(const struct trigger_gen *a, struct trigger trigger, const bool *stored,
 			   bool interpreted, struct plan *scratch)
 {
 	struct emit inner = rules_enter(a->m, scratch);
-	struct program p;
+	struct rule_program p;
 
 	trigger.interpreted = interpreted;
 	if (program_init(&p, &inner, a->t, trigger.name, slice_str("NEW"), slice_str("OLD"))) {
@@ -237,7 +238,8 @@ static struct emit compile(const struct making *a, struct trigger trigger, const
 
 /* As in MySQL, a missing table or function is an error only when the trigger fires, and so is
  * anything that a later schema change has broken. Returns whether it is interpreted. */
-static bool put_compiled(const struct making *a, const struct trigger *trigger, const bool *stored)
+static bool put_compiled(const struct trigger_gen *a, const struct trigger *trigger,
+			 const bool *stored)
 {
 	struct plan scratch;
 	struct emit *m = a->m;
@@ -283,7 +285,7 @@ static bool put_compiled(const struct making *a, const struct trigger *trigger, 
 	return interpreted;
 }
 
-static void put_condition(const struct making *a, const struct trigger *trigger)
+static void put_condition(const struct trigger_gen *a, const struct trigger *trigger)
 {
 	struct emit *m = a->m;
 	bool has_roles = m->c->session->applications;
@@ -331,7 +333,8 @@ static void end_statement(struct emit *m)
 		emit_end_statement(m);
 }
 
-static void put_trigger(const struct making *a, const struct trigger *given, bool if_not_exists)
+static void put_trigger(const struct trigger_gen *a, const struct trigger *given,
+			bool if_not_exists)
 {
 	struct emit *m = a->m;
 	struct trigger trigger = *given;
@@ -370,7 +373,7 @@ static void put_drop(struct emit *m, struct slice name)
 
 /* Makes the table's triggers in the order in which SQLite begins with the one that is to be first:
  * it takes the newest. `new`: one that is not there yet, by CREATE TRIGGER `x`. */
-static void put_all(const struct making *a, const struct trigger *new, const struct ast *x)
+static void put_all(const struct trigger_gen *a, const struct trigger *new, const struct ast *x)
 {
 	for (uint32_t i = 0; i < 2 * a->triggers_n && emit_ok(a->m); i++) {
 		const struct trigger *trigger = &a->triggers[i % a->triggers_n];
@@ -443,7 +446,7 @@ static void check(struct emit *m, const struct trigger *trigger, const struct my
 		check(m, trigger, t, child);
 }
 
-static void add_others(struct making *a, struct slice table, struct slice but)
+static void add_others(struct trigger_gen *a, struct slice table, struct slice but)
 {
 	for (uint32_t i = 0; i < a->c->triggers_n; i++) {
 		struct trigger *other = &a->triggers[a->triggers_n];
@@ -458,7 +461,7 @@ static void add_others(struct making *a, struct slice table, struct slice but)
 
 void trigger_remake(struct emit *m, const struct catalog *c, const struct my_table *t)
 {
-	struct making a = {.m = m, .c = c, .t = t};
+	struct trigger_gen a = {.m = m, .c = c, .t = t};
 
 	a.triggers = emit_memory(m, (c->triggers_n + 1) * sizeof *a.triggers);
 	if (!a.triggers)
@@ -468,7 +471,8 @@ void trigger_remake(struct emit *m, const struct catalog *c, const struct my_tab
 }
 
 /* It fires last, unless FOLLOWS or PRECEDES tells its place. */
-static struct trigger *place(struct making *a, const struct trigger *new, const struct ast *beside)
+static struct trigger *place(struct trigger_gen *a, const struct trigger *new,
+			     const struct ast *beside)
 {
 	uint32_t at = 0;
 
@@ -506,7 +510,7 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 	const struct ast *table = ast_find(x, AST_TABLE), *body = x->first;
 	const struct catalog_table *t = define_finds(m, table) ? emit_table(m, table) : NULL;
 	const struct catalog *c = t ? emit_catalog(m, table) : NULL;
-	struct making a = {.m = m, .c = c, .t = t ? &t->table : NULL};
+	struct trigger_gen a = {.m = m, .c = c, .t = t ? &t->table : NULL};
 
 	a.triggers = c ? emit_memory(m, (c->triggers_n + 1) * sizeof *a.triggers) : NULL;
 	if (!a.triggers)

@@ -13,7 +13,7 @@
 #define LOCALS_MAX 256
 #define PLACES_MAX 1024
 
-struct local {
+struct trigger_local {
 	struct slice name; /* .p NULL: the column `column` of NEW */
 	uint32_t column;
 	struct slice value; /* an expression in MySQL's SQL */
@@ -26,7 +26,7 @@ struct body {
 	const struct trigger *trigger;
 	const bool *stored;
 	bool *given; /* what it sets itself of a new row; NULL: there is none */
-	struct local locals[LOCALS_MAX];
+	struct trigger_local locals[LOCALS_MAX];
 	uint32_t locals_n;
 	unsigned kept_n;
 };
@@ -59,10 +59,10 @@ static struct slice text_of(struct emit *m, const struct slice *const *parts)
 
 /* --- variables --- */
 
-static struct local *find(struct body *b, struct slice name, uint32_t column)
+static struct trigger_local *find(struct body *b, struct slice name, uint32_t column)
 {
 	for (uint32_t i = b->locals_n; i-- > 0;) {
-		struct local *v = &b->locals[i];
+		struct trigger_local *v = &b->locals[i];
 		if (name.p ? v->name.p && my_name_eq(v->name, name)
 			   : !v->name.p && v->column == column)
 			return v;
@@ -70,23 +70,24 @@ static struct local *find(struct body *b, struct slice name, uint32_t column)
 	return NULL;
 }
 
-static struct local *declare(struct body *b, struct slice name, uint32_t column, struct slice value)
+static struct trigger_local *declare(struct body *b, struct slice name, uint32_t column,
+				     struct slice value)
 {
 	if (b->locals_n == LOCALS_MAX) {
 		refuse(b->m, "this many variables");
 		return NULL;
 	}
-	b->locals[b->locals_n] = (struct local){name, column, value};
+	b->locals[b->locals_n] = (struct trigger_local){name, column, value};
 	return &b->locals[b->locals_n++];
 }
 
-struct place {
+struct body_edit {
 	uint32_t at, n;
 	struct slice text;
 };
 
 struct places {
-	struct place all[PLACES_MAX];
+	struct body_edit all[PLACES_MAX];
 	uint32_t n;
 };
 
@@ -107,7 +108,7 @@ static struct slice value_of(struct body *b, const struct ast *x)
 		column = my_table_column(b->t, x->text);
 	else if (ast_find(x, AST_QUALIFIER))
 		return (struct slice){0};
-	const struct local *v = NULL;
+	const struct trigger_local *v = NULL;
 	if (!is_row(x, "NEW"))
 		v = find(b, x->text, column);
 	else if (column != UINT32_MAX)
@@ -134,7 +135,7 @@ static struct slice variable_name(const struct body *b, const struct ast *x)
 /* @a is known if the trigger has set it: SQLite's triggers do not see those of the session. */
 static struct slice value_of_variable(struct body *b, const struct ast *x)
 {
-	const struct local *v = find(b, variable_name(b, x), 0);
+	const struct trigger_local *v = find(b, variable_name(b, x), 0);
 
 	if (v)
 		return v->value;
@@ -154,7 +155,7 @@ static void collect(struct body *b, const struct ast *x, struct places *places)
 	if (value.p && places->n == PLACES_MAX)
 		refuse(b->m, "statements of this size");
 	else if (value.p)
-		places->all[places->n++] = (struct place){x->at, x->n, value};
+		places->all[places->n++] = (struct body_edit){x->at, x->n, value};
 	for (; child && !value.p; child = child->next)
 		collect(b, child, places);
 }
@@ -176,10 +177,10 @@ static struct slice resolved_without(struct body *b, const struct ast *x,
 	for (size_t i = 0; i < left_out_n && places->n < PLACES_MAX; i++)
 		if (left_out[i])
 			places->all[places->n++] =
-				(struct place){left_out[i]->at, left_out[i]->n, slice_str(" ")};
+				(struct body_edit){left_out[i]->at, left_out[i]->n, slice_str(" ")};
 	buf_init(&out, TRIGGER_BYTES_MAX);
 	while (at < end) {
-		const struct place *next = NULL;
+		const struct body_edit *next = NULL;
 		for (uint32_t i = 0; i < places->n; i++)
 			if (places->all[i].at >= at && (!next || places->all[i].at < next->at))
 				next = &places->all[i];
@@ -245,7 +246,7 @@ static void put_forget(struct body *b)
 }
 
 /* Sets a variable, if `when` is true. `whole`: the trigger does nothing else. */
-static void assign(struct body *b, struct local *v, struct slice value, bool is_new,
+static void assign(struct body *b, struct trigger_local *v, struct slice value, bool is_new,
 		   struct slice when)
 {
 	struct slice sql;
@@ -270,7 +271,7 @@ static void put_set(struct body *b, const struct ast *x, struct slice when)
 		const struct ast *column = a->kind == AST_ASSIGN ? a->first : NULL;
 		if (column && column->kind == AST_VARIABLE) {
 			struct slice name = variable_name(b, column);
-			struct local *own = find(b, name, 0);
+			struct trigger_local *own = find(b, name, 0);
 			own = own ? own : declare(b, name, 0, slice_str("NULL"));
 			assign(b, own, resolved(b, column->next), false, when);
 			continue;
@@ -284,7 +285,7 @@ static void put_set(struct body *b, const struct ast *x, struct slice when)
 		struct slice variable = {0};
 		if (!of_new)
 			variable = column->text;
-		struct local *v = find(b, variable, i);
+		struct trigger_local *v = find(b, variable, i);
 		if (!v && !of_new) {
 			emit_fail(b->m, 1193, "HY000", "Unknown system variable '%.*s'",
 				  (int)column->text.n, (const char *)column->text.p);
@@ -311,7 +312,7 @@ static void put_declare(struct body *b, const struct ast *x)
 	}
 	struct slice text = value ? resolved(b, value) : slice_str("NULL");
 	for (const struct ast *name = names->first; name; name = name->next) {
-		struct local *v = declare(b, name->text, 0, slice_str("NULL"));
+		struct trigger_local *v = declare(b, name->text, 0, slice_str("NULL"));
 		assign(b, v, text, false, (struct slice){0});
 	}
 }
@@ -335,7 +336,7 @@ static void put_select(struct body *b, const struct ast *x, struct slice when)
 	left_out[0] = into;
 	for (const struct ast *name = into->first; name && item && emit_ok(b->m);
 	     name = name->next, item = item->next) {
-		struct local *v = find(b, name->text, 0);
+		struct trigger_local *v = find(b, name->text, 0);
 		struct slice value = resolved(b, item->kind == AST_ALIAS ? item->first : item);
 		if (!v) {
 			emit_fail(b->m, 1327, "42000", "Undeclared variable: %.*s",
@@ -501,7 +502,7 @@ static void put_statement(struct body *b, const struct ast *x, struct slice when
 	}
 }
 
-static void put_new_value(struct body *b, const struct local *v)
+static void put_new_value(struct body *b, const struct trigger_local *v)
 {
 	struct slice sql;
 	const struct ast *x = define_parse_expression(b->m, v->value, &sql);

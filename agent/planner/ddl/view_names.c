@@ -3,8 +3,8 @@
 #include "agent/planner/expr/typed.h"
 
 /* `text` replaces n bytes. */
-struct edit {
-	struct edit *next; /* in the order of the query */
+struct view_edit {
+	struct view_edit *next; /* in the order of the query */
 	uint32_t at, n;
 	const struct term *text;
 };
@@ -12,13 +12,13 @@ struct edit {
 struct view_names {
 	const uint8_t *sql;
 	const struct ast *query;
-	struct edit *first;
+	struct view_edit *first;
 };
 
 /* Of edits that overlap, the first one counts. */
 static void add(struct emit *m, uint32_t at, uint32_t n, const struct term *text)
 {
-	struct edit **place = &m->view_names->first, *edit;
+	struct view_edit **place = &m->view_names->first, *edit;
 
 	while (*place && (*place)->at < at && (*place)->at + (*place)->n <= at)
 		place = &(*place)->next;
@@ -26,7 +26,7 @@ static void add(struct emit *m, uint32_t at, uint32_t n, const struct term *text
 		return;
 	if (!(edit = emit_memory(m, sizeof *edit)))
 		return;
-	*edit = (struct edit){*place, at, n, text};
+	*edit = (struct view_edit){*place, at, n, text};
 	*place = edit;
 }
 
@@ -131,7 +131,8 @@ struct slice view_names_end(struct emit *m, const struct ast *query)
 	struct term *text = term_list(m, "");
 	uint32_t at = query->at;
 
-	for (const struct edit *e = m->view_names ? m->view_names->first : NULL; e; e = e->next) {
+	for (const struct view_edit *e = m->view_names ? m->view_names->first : NULL; e;
+	     e = e->next) {
 		term_add(m, text, TERM(m, "%%", slice_of(m->sql.p + at, e->at - at), e->text));
 		at = e->at + e->n;
 	}

@@ -53,11 +53,11 @@ static void print_name(struct slice quoted, struct buf *out)
 }
 
 /* For each offset in the text, how many concatenations begin and end there. */
-struct edge {
+struct concat_edge {
 	uint16_t begins, ends;
 };
 
-static void find_concatenations(const struct ast *x, struct edge *edges)
+static void find_concatenations(const struct ast *x, struct concat_edge *edges)
 {
 	for (const struct ast *child = x->first; child; child = child->next) {
 		if (x->kind == AST_OP && x->word == S_CONCAT) {
@@ -74,7 +74,7 @@ void view_text_print(struct emit *m, const struct my_table *view, const struct a
 	struct view_text v = view_text_of(view);
 	struct parse_options o = {.modes = v.modes, .version = LEXER_VERSION};
 	struct my_lexer l = my_lexer_of(v.sql, &o);
-	struct edge *edges = query ? emit_memory(m, (v.sql.n + 1) * sizeof *edges) : NULL;
+	struct concat_edge *edges = query ? emit_memory(m, (v.sql.n + 1) * sizeof *edges) : NULL;
 	size_t at = 0;
 
 	if (edges)

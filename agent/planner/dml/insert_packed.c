@@ -23,7 +23,7 @@ enum field_kind {
 	FIELD_UNUSED,
 };
 
-struct field {
+struct packed_field {
 	enum field_kind kind;
 	struct my_column column;
 	struct slice first; /* its text in the first row */
@@ -32,7 +32,7 @@ struct field {
 struct packing {
 	struct emit *m;
 	struct insert *in;
-	struct field *fields;
+	struct packed_field *fields;
 	uint32_t width;
 	bool numbers; /* a row leaves its AUTO_INCREMENT value to the table */
 	struct buf rows, space;
@@ -71,7 +71,7 @@ static bool choose_fields(struct packing *p, const struct ast *first_row)
 	    !(p->fields = emit_memory(p->m, in->listed_n * sizeof *p->fields)))
 		return false;
 	for (uint32_t i = 0; x; x = x->next, i++) {
-		struct field *f = &p->fields[i];
+		struct packed_field *f = &p->fields[i];
 		f->column = in->table->columns[in->columns[i]];
 		if (f->column.flags & MY_FREE)
 			return false;
@@ -86,7 +86,7 @@ static bool choose_fields(struct packing *p, const struct ast *first_row)
 
 static bool pack_value(struct packing *p, const struct ast *x, uint32_t at, uint32_t row)
 {
-	const struct field *f = &p->fields[at];
+	const struct packed_field *f = &p->fields[at];
 	char digits[STORED_SHOWN_MAX];
 	struct value v;
 
@@ -130,7 +130,7 @@ static bool pack_rows(struct packing *p, const struct ast *rows)
 /* The expression by which the statement reads the packed column at `place`. */
 static struct slice reader_of(const struct packing *p, uint32_t at, uint32_t place)
 {
-	const struct field *f = &p->fields[at];
+	const struct packed_field *f = &p->fields[at];
 	struct emit *m = p->m;
 	const struct term *v = TERM(m, "` %`", place);
 

@@ -9,7 +9,7 @@
 
 /* --- finding the calls --- */
 
-struct search {
+struct live_search {
 	struct emit *m;
 	const struct catalog *c;
 	const struct ast *write;
@@ -19,7 +19,7 @@ struct search {
 
 static bool reads_assigned(void *search, const struct ast *x, bool within)
 {
-	const struct search *s = search;
+	const struct live_search *s = search;
 	uint32_t i = my_table_column(s->table, x->text);
 
 	if (!within || (x->kind != AST_COLUMN && x->kind != AST_NAME) || i == UINT32_MAX)
@@ -33,7 +33,7 @@ static bool reads_assigned(void *search, const struct ast *x, bool within)
 /* Is x a table whose changes the call could see? */
 static bool is_read(void *search, const struct ast *x, bool within)
 {
-	struct search *s = search;
+	struct live_search *s = search;
 	const struct catalog_table *t = x->kind == AST_TABLE ? catalog_table(s->c, x->text) : NULL;
 
 	if (!t || !called_names(s->m, s->c, &s->call, x->text))
@@ -46,7 +46,7 @@ static bool is_read(void *search, const struct ast *x, bool within)
 
 static bool is_live(void *search, const struct ast *x, bool within)
 {
-	struct search *s = search;
+	struct live_search *s = search;
 
 	(void)within;
 	if (x->kind != AST_CALL || !called_routine(s->c, x))
@@ -57,7 +57,7 @@ static bool is_live(void *search, const struct ast *x, bool within)
 			  is_read, s);
 }
 
-static void mark(struct search *s, struct ast *x)
+static void mark(struct live_search *s, struct ast *x)
 {
 	bool may_be_view = x->kind == AST_TABLE && s->write->kind == AST_INSERT;
 
@@ -108,7 +108,7 @@ static const struct catalog *catalog_of(struct emit *m, const struct ast *write,
 
 bool live_mark(struct emit *m, const struct ast *x)
 {
-	struct search s = {.m = m, .write = x};
+	struct live_search s = {.m = m, .write = x};
 	const struct ast *table = ast_find(x, x->kind == AST_INSERT ? AST_TABLE : AST_FROM);
 
 	if (!m->c->session->applications || (m->statement != x && !m->stored) ||

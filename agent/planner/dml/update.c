@@ -53,7 +53,7 @@ void update_put_guard(struct emit *m, size_t at)
 }
 
 /* [WHERE] [ORDER] [LIMIT]. SQLite wants a LIMIT behind an ORDER BY. */
-static struct scan put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
+static struct access_scan put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
 {
 	const struct ast *where = ast_find(x, AST_WHERE);
 
@@ -67,12 +67,12 @@ static struct scan put_conditions(struct emit *m, const struct ast *x, struct sc
 	const struct term *order = sort_change(m, scope, x);
 	emit_term(m, order);
 	emit_put(m, ast_find(x, AST_ORDER) && !ast_find(x, AST_LIMIT) ? " LIMIT -1" : "");
-	return (struct scan){
+	return (struct access_scan){
 		.scope = scope, .where = test ? TERM(m, " WHERE %", test) : NULL, .order = order};
 }
 
 /* For a statement that SQLite runs as the client wrote it. */
-static void describe(struct emit *m, const struct ast *x, struct scan *scan)
+static void describe(struct emit *m, const struct ast *x, struct access_scan *scan)
 {
 	const struct scope_table *t = scan->scope->tables;
 
@@ -308,7 +308,7 @@ static void write_update(struct emit *m, const struct ast *x)
 		update_put_touched(m, &row);
 	/* Conditions see the row as it was. */
 	scope.tables = scope_of_table(m, t, name);
-	struct scan scan = put_conditions(m, x, &scope);
+	struct access_scan scan = put_conditions(m, x, &scope);
 	m->scope = NULL;
 	if (shifted == UINT32_MAX)
 		describe(m, x, &scan);
@@ -340,7 +340,7 @@ static void write_delete(struct emit *m, const struct ast *x)
 	emit_put(m, "DELETE FROM ");
 	scope.tables = scope_of_table(m, t, put_table(m, &t->table, from->first));
 	m->scope = &scope;
-	struct scan scan = put_conditions(m, x, &scope);
+	struct access_scan scan = put_conditions(m, x, &scope);
 	m->scope = NULL;
 	returning_put(m, x, ast_find(x, AST_FROM)->first);
 	describe(m, x, &scan);

@@ -13,19 +13,19 @@
 
 #define TARGETS_MAX 8
 
-struct target {
+struct update_target {
 	const struct scope_table *table; /* in the scope of find_tables() */
 	struct view_base base;		 /* for a table, only base.table is set */
 	struct view_rows rows;
 };
 
-struct targets {
-	struct target all[TARGETS_MAX];
+struct update_targets {
+	struct update_target all[TARGETS_MAX];
 	unsigned n;
 };
 
 /* `column`: one that an UPDATE assigns; NULL for a DELETE. */
-static void add_target(struct emit *m, struct targets *t, const struct scope_table *table,
+static void add_target(struct emit *m, struct update_targets *t, const struct scope_table *table,
 		       const struct ast *column)
 {
 	for (unsigned i = 0; i < t->n; i++)
@@ -49,20 +49,20 @@ static void add_target(struct emit *m, struct targets *t, const struct scope_tab
 		m->rc = err_set(m->e, ERR_LIMIT, "a statement can change at most %d tables",
 				TARGETS_MAX);
 	else
-		t->all[t->n++] =
-			(struct target){table, base, {.name = table->name, .inner = base.rows}};
+		t->all[t->n++] = (struct update_target){
+			table, base, {.name = table->name, .inner = base.rows}};
 	if (!column)
 		view_check_delete(m, &base);
 }
 
-static const struct view_rows *link_rows(struct targets *t)
+static const struct view_rows *link_rows(struct update_targets *t)
 {
 	for (unsigned i = 1; i < t->n; i++)
 		t->all[i - 1].rows.next = &t->all[i].rows;
 	return &t->all[0].rows;
 }
 
-static void put_rowid(struct emit *m, const struct target *t)
+static void put_rowid(struct emit *m, const struct update_target *t)
 {
 	emit_term(m, view_rowid(m, &t->rows));
 }
@@ -181,7 +181,7 @@ static bool depends(struct emit *m, const struct ast *x, struct scope *scope,
  * twice, and all others afterwards. So the plan decides whether a value sees an earlier assignment.
  */
 static void check_order(struct emit *m, const struct ast *x, struct scope *scope,
-			const struct target *t)
+			const struct update_target *t)
 {
 	const struct ast *set = ast_find(x, AST_SET);
 	unsigned aliases = 0;
@@ -243,7 +243,7 @@ static struct scope_table *table_called(const struct scope *scope, struct slice 
 
 /* The column of the target's table that `a` assigns. UINT32_MAX: none, or an error was set. */
 static uint32_t column_of(struct emit *m, const struct ast *a, struct scope *scope,
-			  const struct target *t)
+			  const struct update_target *t)
 {
 	const struct my_table *table = t->base.table;
 
@@ -261,8 +261,8 @@ static uint32_t column_of(struct emit *m, const struct ast *a, struct scope *sco
 }
 
 /* Where an outer join finds no row to change, the value must cause no error. */
-static const struct term *value_of(struct emit *m, const struct ast *a, const struct target *t,
-				   uint32_t column)
+static const struct term *value_of(struct emit *m, const struct ast *a,
+				   const struct update_target *t, uint32_t column)
 {
 	const struct ast *x = a->first->next;
 	const struct my_column *to = &t->base.table->columns[column];
@@ -307,7 +307,7 @@ static void put_update(struct emit *m, const struct ast *x, struct changed *row,
 /* In a join, the new values come from the rows as they were, also those of columns set before.
  * UPDATE `t` SET `x`=q.`x` FROM (SELECT `t`.rowid AS ` row`,… AS `x` FROM …) AS
  * q WHERE … */
-static void update_one(struct emit *m, const struct ast *x, const struct target *target)
+static void update_one(struct emit *m, const struct ast *x, const struct update_target *target)
 {
 	const struct view_base base = target->base;
 	const struct my_table *table = base.table;
@@ -360,7 +360,7 @@ static void update_one(struct emit *m, const struct ast *x, const struct target 
 
 /* Writes what one table gets, and returns how many values there are. */
 static unsigned put_new(struct emit *m, const struct ast *set, struct scope *scope,
-			const struct target *t, unsigned n)
+			const struct update_target *t, unsigned n)
 {
 	emit_put(m, n ? "," : "");
 	put_rowid(m, t);
@@ -386,7 +386,7 @@ static void put_kept(struct emit *m, unsigned i)
 }
 
 static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *scope,
-			    const struct target *t, unsigned n)
+			    const struct update_target *t, unsigned n)
 {
 	const struct my_table *table = t->base.table;
 	const struct ast *set = ast_find(x, AST_SET);
@@ -417,7 +417,7 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 
 /* The statement for a second alias would not find a row whose key has changed. */
 static void check_key(struct emit *m, const struct ast *set, struct scope *scope,
-		      const struct targets *targets, const struct target *t)
+		      const struct update_targets *targets, const struct update_target *t)
 {
 	uint32_t key = define_rowid(t->base.table), aliases = 0;
 
@@ -433,7 +433,7 @@ static void check_key(struct emit *m, const struct ast *set, struct scope *scope
 				  (int)t->rows.name.n, (const char *)t->rows.name.p);
 }
 
-static void update_together(struct emit *m, const struct ast *x, struct targets *targets)
+static void update_together(struct emit *m, const struct ast *x, struct update_targets *targets)
 {
 	const struct ast *set = ast_find(x, AST_SET);
 	const struct my_table *first = targets->all[0].base.table;
@@ -489,7 +489,7 @@ static bool hides_columns(const struct catalog *c, const struct ast *x)
 }
 
 /* Can the first of two tables not be changed before the second one's rows are found? */
-static bool is_entangled(struct emit *m, const struct ast *x, const struct targets *t)
+static bool is_entangled(struct emit *m, const struct ast *x, const struct update_targets *t)
 {
 	return is_limited(x) || ast_find(x, AST_WITH) ||
 	       t->all[0].base.table == t->all[1].base.table ||
@@ -498,7 +498,7 @@ static bool is_entangled(struct emit *m, const struct ast *x, const struct targe
 
 void joined_update(struct emit *m, const struct ast *x)
 {
-	struct targets t = {.n = 0};
+	struct update_targets t = {.n = 0};
 	struct scope scope;
 
 	if (!begin(m, x))
@@ -527,7 +527,7 @@ void joined_update(struct emit *m, const struct ast *x)
 /* --- DELETE --- */
 
 static void take_targets(struct emit *m, const struct ast *x, struct scope *scope,
-			 struct targets *t)
+			 struct update_targets *t)
 {
 	const struct ast *targets = ast_find(x, AST_TARGETS);
 
@@ -554,11 +554,11 @@ static bool refers(const struct my_table *t, const struct my_table *to)
 }
 
 /* Rows that refer to others go first. */
-static void order_targets(struct targets *t)
+static void order_targets(struct update_targets *t)
 {
 	for (unsigned i = 0; i < t->n; i++)
 		for (unsigned k = i + 1; k < t->n; k++) {
-			struct target a = t->all[i], b = t->all[k];
+			struct update_target a = t->all[i], b = t->all[k];
 			if (!refers(b.base.table, a.base.table))
 				continue;
 			t->all[i] = b;
@@ -566,13 +566,13 @@ static void order_targets(struct targets *t)
 		}
 }
 
-static void begin_delete(struct emit *m, const struct target *t)
+static void begin_delete(struct emit *m, const struct update_target *t)
 {
 	EMIT(m, "DELETE FROM $n WHERE _rowid_", t->base.table->name);
 }
 
 /* Returns false if one statement will do. */
-static bool delete_queued(struct emit *m, const struct ast *x, const struct target *t,
+static bool delete_queued(struct emit *m, const struct ast *x, const struct update_target *t,
 			  struct slice from)
 {
 	const struct my_table *table = t->base.table;
@@ -591,7 +591,7 @@ static bool delete_queued(struct emit *m, const struct ast *x, const struct targ
  * rows, so my_keep() remembers them all (agent/store/functions/functions.h). */
 void joined_delete(struct emit *m, const struct ast *x)
 {
-	struct targets t = {.n = 0};
+	struct update_targets t = {.n = 0};
 	struct scope scope;
 
 	if (!begin(m, x))

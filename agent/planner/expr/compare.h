@@ -20,7 +20,7 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 /* --- compare_rows.c --- */
 
 /* (a, b), or the columns of a subquery. */
-struct row {
+struct row_operand {
 	struct operands values;
 	const struct term *with, *from; /* of a subquery: the text around its values */
 };

@@ -5,9 +5,9 @@
 
 #define ROWS_FEW 32 /* of which each can use an index */
 
-static struct typed of_row(struct emit *m, struct row row, const struct term *term)
+static struct typed of_row(struct emit *m, struct row_operand row, const struct term *term)
 {
-	struct row *kept = emit_memory(m, sizeof *kept);
+	struct row_operand *kept = emit_memory(m, sizeof *kept);
 	struct typed t = typed_with(typed_of(MY_UNKNOWN), term);
 
 	if (kept)
@@ -18,7 +18,7 @@ static struct typed of_row(struct emit *m, struct row row, const struct term *te
 }
 
 /* `only`: it must not have several rows. */
-static struct row query_row(struct emit *m, const struct ast *query, bool only)
+static struct row_operand query_row(struct emit *m, const struct ast *query, bool only)
 {
 	struct plan_columns columns;
 	unsigned name = m->names++;
@@ -28,10 +28,10 @@ static struct row query_row(struct emit *m, const struct ast *query, bool only)
 	for (uint32_t i = 0; i < values.n; i++)
 		values.of[i] = VALUE(m, subquery_column(&columns.columns[i]),
 				     only ? "my_only(c%)" : "c%", i);
-	return (struct row){values,
-			    TERM(m, "WITH my_%(%) AS (%) SELECT ", name,
-				 term_series(m, "c%", 0, values.n), select),
-			    TERM(m, " FROM my_%", name)};
+	return (struct row_operand){values,
+				    TERM(m, "WITH my_%(%) AS (%) SELECT ", name,
+					 term_series(m, "c%", 0, values.n), select),
+				    TERM(m, " FROM my_%", name)};
 }
 
 bool rows_is_row(const struct ast *x)
@@ -56,7 +56,7 @@ struct typed rows_operand(struct emit *m, const struct ast *x, const struct ast 
 
 	if (x->kind == AST_ROW) {
 		struct operands values = resolve_each(m, x->first, NULL, component);
-		t = of_row(m, (struct row){.values = values},
+		t = of_row(m, (struct row_operand){.values = values},
 			   TERM(m, "(%)", operands_list(m, values)));
 	} else if (x->kind == AST_SUBQUERY && (rows_is_row(x) || rows_is_row(other))) {
 		t = of_row(m, query_row(m, x->first, true), NULL);
@@ -67,7 +67,7 @@ struct typed rows_operand(struct emit *m, const struct ast *x, const struct ast 
 	return t;
 }
 
-static bool fit(struct emit *m, const struct row *a, const struct row *b)
+static bool fit(struct emit *m, const struct row_operand *a, const struct row_operand *b)
 {
 	if (!a || !b || a->values.n != b->values.n)
 		emit_fail(m, 1241, "21000", "Operand should contain %u column(s)",
@@ -77,14 +77,14 @@ static bool fit(struct emit *m, const struct row *a, const struct row *b)
 
 /* --- with a subquery --- */
 
-static struct typed value_of(struct emit *m, const struct row *row, uint32_t i)
+static struct typed value_of(struct emit *m, const struct row_operand *row, uint32_t i)
 {
 	return convert_settle(m, convert_decode(m, row->values.of[i]));
 }
 
 /* `sign` is NULL for the right one. */
-static const struct term *side(struct emit *m, const struct row *row, const struct row *other,
-			       const char *sign, bool equated)
+static const struct term *side(struct emit *m, const struct row_operand *row,
+			       const struct row_operand *other, const char *sign, bool equated)
 {
 	struct term *values = term_list(m, ",");
 	bool left = sign != NULL;
@@ -104,8 +104,8 @@ static const struct term *side(struct emit *m, const struct row *row, const stru
 	return TERM(m, "(%%%)", row->with, values, row->from);
 }
 
-static struct typed with_query(struct emit *m, const struct row *a, const char *sign,
-			       const struct row *b, bool equated)
+static struct typed with_query(struct emit *m, const struct row_operand *a, const char *sign,
+			       const struct row_operand *b, bool equated)
 {
 	if (!fit(m, a, b))
 		return typed_truth(false);
@@ -115,7 +115,7 @@ static struct typed with_query(struct emit *m, const struct row *a, const char *
 
 struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *query, bool negated)
 {
-	struct row columns = query_row(m, query, false);
+	struct row_operand columns = query_row(m, query, false);
 
 	return with_query(m, row.row, negated ? " NOT IN " : " IN ", &columns, true);
 }
@@ -123,8 +123,8 @@ struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *q
 /* --- of values --- */
 
 /* Converts b for a comparison with a, and adds a's values to `lefts` unless that is NULL. */
-static const struct term *pair_up(struct emit *m, const struct row *a, const struct row *b,
-				  struct term *lefts)
+static const struct term *pair_up(struct emit *m, const struct row_operand *a,
+				  const struct row_operand *b, struct term *lefts)
 {
 	struct term *rights = term_list(m, ",");
 

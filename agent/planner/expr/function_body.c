@@ -51,8 +51,8 @@ bool function_is_random(const struct ast *x)
 }
 
 /* What a name of the function stands for: a column of `row`, or a value. */
-struct known {
-	const struct known *outer;
+struct body_var {
+	const struct body_var *outer;
 	struct slice name, row; /* row.p NULL: … */
 	const struct ast *value, *type;
 	bool unset;	/* it is NULL, since nothing was put into it */
@@ -66,7 +66,7 @@ struct rest {
 	const struct rest *outer;
 	const struct ast *not_found; /* the block's handler of that: its DECLARE */
 	bool ends_block;
-	const struct known *before; /* the names at the start of that block */
+	const struct body_var *before; /* the names at the start of that block */
 };
 
 struct turning {
@@ -100,9 +100,9 @@ static struct ast *cast(struct turning *a, struct ast *x, struct slice name, con
 }
 
 static struct ast *express(struct turning *a, const struct ast *s, const struct rest *rest,
-			   const struct known *names);
+			   const struct body_var *names);
 
-static const struct known *find(const struct known *names, struct slice name)
+static const struct body_var *find(const struct body_var *names, struct slice name)
 {
 	while (names && !my_name_eq(names->name, name))
 		names = names->outer;
@@ -110,22 +110,22 @@ static const struct known *find(const struct known *names, struct slice name)
 }
 
 /* Hides the variables that a block has declared. The others keep the values that it gave them. */
-static const struct known *end_block(struct turning *a, const struct known *names,
-				     const struct known *before)
+static const struct body_var *end_block(struct turning *a, const struct body_var *names,
+					const struct body_var *before)
 {
-	for (const struct known *k = names; k && k != before; k = k->outer) {
-		struct known *hidden = find(before, k->name) || !find(names, k->name)
-					       ? NULL
-					       : emit_memory(a->m, sizeof *hidden);
+	for (const struct body_var *k = names; k && k != before; k = k->outer) {
+		struct body_var *hidden = find(before, k->name) || !find(names, k->name)
+						  ? NULL
+						  : emit_memory(a->m, sizeof *hidden);
 		if (!hidden)
 			continue;
-		*hidden = (struct known){.outer = names, .name = k->name, .ended = true};
+		*hidden = (struct body_var){.outer = names, .name = k->name, .ended = true};
 		names = hidden;
 	}
 	return names;
 }
 
-static struct ast *use(struct turning *a, const struct known *k)
+static struct ast *use(struct turning *a, const struct body_var *k)
 {
 	struct ast *new, *row;
 
@@ -147,9 +147,9 @@ static struct ast *use(struct turning *a, const struct known *k)
 }
 
 /* Copies a part of the body. All of it stands where the call does. */
-static struct ast *copy(struct turning *a, const struct ast *x, const struct known *names)
+static struct ast *copy(struct turning *a, const struct ast *x, const struct body_var *names)
 {
-	const struct known *k = x->kind == AST_COLUMN && !x->first ? find(names, x->text) : NULL;
+	const struct body_var *k = x->kind == AST_COLUMN && !x->first ? find(names, x->text) : NULL;
 	struct ast *new, **last;
 
 	if (k)
@@ -230,7 +230,7 @@ static struct ast *item(struct turning *a, struct slice name, struct ast *value)
 
 /* Names that get new values at the same time: the columns of one row. */
 struct assigning {
-	const struct known *names;
+	const struct body_var *names;
 	struct ast *items, *last;
 	struct slice row;
 	bool failed;
@@ -249,7 +249,7 @@ static bool fits(const struct ast *x, unsigned *room)
 static void assign(struct turning *a, struct assigning *all, struct slice name,
 		   const struct ast *type, struct ast *value)
 {
-	struct known *k = emit_memory(a->m, sizeof *k);
+	struct body_var *k = emit_memory(a->m, sizeof *k);
 	struct ast *set = k && value ? item(a, name, cast(a, value, name, type)) : NULL;
 	unsigned room = COPIED_NODES_MAX;
 	char row[16];
@@ -257,7 +257,8 @@ static void assign(struct turning *a, struct assigning *all, struct slice name,
 	all->failed |= !set || (a->copies && !fits(set, &room));
 	if (all->failed)
 		return;
-	*k = (struct known){.outer = all->names, .name = name, .value = set->first, .type = type};
+	*k = (struct body_var){
+		.outer = all->names, .name = name, .value = set->first, .type = type};
 	all->names = k;
 	if (a->copies)
 		return;
@@ -287,7 +288,7 @@ static bool is_not_found(const struct ast *condition)
 
 /* An expression can tell that a query has no row, but it cannot catch errors. */
 static struct ast *handler(struct turning *a, const struct ast *x, const struct rest *rest,
-			   const struct known *names)
+			   const struct body_var *names)
 {
 	const struct rest block = {.outer = rest->outer, .not_found = x};
 
@@ -299,7 +300,7 @@ static struct ast *handler(struct turning *a, const struct ast *x, const struct 
 }
 
 static struct ast *declare(struct turning *a, const struct ast *x, const struct rest *rest,
-			   const struct known *names)
+			   const struct body_var *names)
 {
 	const struct ast *type = ast_find(x, AST_TYPE);
 	struct assigning all = {.names = names};
@@ -309,7 +310,7 @@ static struct ast *declare(struct turning *a, const struct ast *x, const struct 
 	if (x->word)
 		return NULL; /* a cursor, a condition */
 	for (const struct ast *name = x->first->first; name; name = name->next) {
-		struct known *k = emit_memory(a->m, sizeof *k);
+		struct body_var *k = emit_memory(a->m, sizeof *k);
 		struct ast *null = node(a->m, AST_NULL, a->call, NULL);
 		if (!k || !null || find(names, name->text))
 			return NULL; /* the other one would be hidden for ever */
@@ -317,11 +318,11 @@ static struct ast *declare(struct turning *a, const struct ast *x, const struct 
 			assign(a, &all, name->text, type, copy(a, type->next, names));
 			continue;
 		}
-		*k = (struct known){.outer = all.names,
-				    .name = name->text,
-				    .type = type,
-				    .value = null,
-				    .unset = true};
+		*k = (struct body_var){.outer = all.names,
+				       .name = name->text,
+				       .type = type,
+				       .value = null,
+				       .unset = true};
 		all.names = k;
 	}
 	return with(a, &all, rest);
@@ -329,9 +330,9 @@ static struct ast *declare(struct turning *a, const struct ast *x, const struct 
 
 /* `one`: an assignment of a SET. Those behind it see its value. */
 static struct ast *set(struct turning *a, const struct ast *one, const struct rest *rest,
-		       const struct known *names)
+		       const struct body_var *names)
 {
-	const struct known *k =
+	const struct body_var *k =
 		one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN && !one->first->first
 			? find(names, one->first->text)
 			: NULL;
@@ -346,7 +347,7 @@ static struct ast *set(struct turning *a, const struct ast *one, const struct re
 
 /* (SELECT …) with only the item at this place. */
 static struct ast *one_item(struct turning *a, const struct ast *x, unsigned place,
-			    const struct known *names)
+			    const struct body_var *names)
 {
 	struct ast *query = copy(a, x, names), *items = query ? ast_find(query, AST_ITEMS) : NULL;
 
@@ -362,7 +363,7 @@ static struct ast *one_item(struct turning *a, const struct ast *x, unsigned pla
 
 /* CASE WHEN EXISTS (x) THEN value ELSE other END */
 static struct ast *if_found(struct turning *a, const struct ast *x, struct ast *value,
-			    struct ast *other, const struct known *names)
+			    struct ast *other, const struct body_var *names)
 {
 	struct ast *query = value && other ? copy(a, x, names) : NULL,
 		   *found = query ? node(a->m, AST_EXISTS, a->call, query) : NULL;
@@ -378,7 +379,7 @@ static struct ast *if_found(struct turning *a, const struct ast *x, struct ast *
 }
 
 /* Does it name one of those before `end`? */
-static bool names_any(const struct ast *x, const struct known *names, const struct known *end)
+static bool names_any(const struct ast *x, const struct body_var *names, const struct body_var *end)
 {
 	bool any = x->kind == AST_COLUMN && find(names, x->text) != find(end, x->text);
 
@@ -389,7 +390,7 @@ static bool names_any(const struct ast *x, const struct known *names, const stru
 
 /* The handler's statement, and what follows it. Its own queries would have other handlers. */
 static struct ast *handled(struct turning *a, const struct rest *block, const struct rest *rest,
-			   const struct known *names)
+			   const struct body_var *names)
 {
 	const struct ast *how = block->not_found->first, *statement = how;
 
@@ -402,7 +403,7 @@ static struct ast *handled(struct turning *a, const struct rest *block, const st
 
 /* SELECT a, b INTO c, d: without a row, they stay as they are. */
 static struct ast *into(struct turning *a, const struct ast *x, const struct rest *rest,
-			const struct known *names)
+			const struct body_var *names)
 {
 	const struct ast *to = code_into(x), *items = ast_find(x, AST_ITEMS);
 	const struct ast *name = to ? to->first : NULL, *value = items ? items->first : NULL;
@@ -419,7 +420,7 @@ static struct ast *into(struct turning *a, const struct ast *x, const struct res
 	while (block && (has_row || !block->not_found))
 		block = block->outer;
 	for (unsigned i = 0; name && value; name = name->next, value = value->next, i++) {
-		const struct known *k = name->kind == AST_NAME ? find(names, name->text) : NULL;
+		const struct body_var *k = name->kind == AST_NAME ? find(names, name->text) : NULL;
 		struct ast *query = k ? one_item(a, x, i, names) : NULL;
 		if (!query || names_any(value, all.names, names)) /* it would see its new value */
 			return NULL;
@@ -433,7 +434,7 @@ static struct ast *into(struct turning *a, const struct ast *x, const struct res
 
 /* IF, and CASE as a statement. */
 static struct ast *choice(struct turning *a, const struct ast *x, const struct rest *rest,
-			  const struct known *names)
+			  const struct body_var *names)
 {
 	struct ast *parts = NULL, **last = &parts;
 	bool otherwise = false;
@@ -464,7 +465,7 @@ static struct ast *choice(struct turning *a, const struct ast *x, const struct r
 
 /* The value that is returned from this statement on. NULL: that is no expression. */
 static struct ast *express(struct turning *a, const struct ast *s, const struct rest *rest,
-			   const struct known *names)
+			   const struct body_var *names)
 {
 	while (!s && rest) {
 		if (rest->ends_block)
@@ -518,7 +519,7 @@ bool function_gets_groups(const struct ast *x)
 /* An argument that stands several times in the body, and is more than a name or a number: copies of
  * copies would have no end in f(f(f(…))), and RAND() several values. So it gets a row; but SQLite
  * takes no SUM() there. */
-static bool needs_row(struct turning *a, const struct known *k)
+static bool needs_row(struct turning *a, const struct body_var *k)
 {
 	const struct ast *x = k->value;
 
@@ -540,7 +541,7 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 			bool *ret_again)
 {
 	const struct ast *parameter = ast_find(create, AST_PARAMETER), *body = create->first;
-	const struct known *names = NULL;
+	const struct body_var *names = NULL;
 	struct ast *items = NULL, **last = &items;
 	struct emit *m = a->m;
 
@@ -548,7 +549,7 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 		body = body->next;
 	for (const struct ast *x = a->call->first; x; x = x->next) {
 		struct ast *argument = emit_memory(m, sizeof *argument);
-		struct known *one = emit_memory(m, sizeof *one);
+		struct body_var *one = emit_memory(m, sizeof *one);
 		unsigned *uses = emit_memory(m, sizeof *uses);
 		if (!argument || !one || !uses)
 			return NULL;
@@ -556,12 +557,12 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 			continue;
 		*argument = *x;
 		argument->next = NULL;
-		*one = (struct known){.outer = names,
-				      .name = parameter->text,
-				      .row = row,
-				      .value = argument,
-				      .type = parameter->first,
-				      .uses = uses};
+		*one = (struct body_var){.outer = names,
+					 .name = parameter->text,
+					 .row = row,
+					 .value = argument,
+					 .type = parameter->first,
+					 .uses = uses};
 		names = one;
 		struct ast *value = cast(a, argument, parameter->text, parameter->first);
 		if (value && value->word) /* an argument belongs to the caller */

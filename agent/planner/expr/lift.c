@@ -174,13 +174,13 @@ bool lift_settle(struct lifting *l)
 	return !l->again;
 }
 
-struct search {
+struct lift_search {
 	struct lifting *lifting;
 	const uint8_t *sql;
 	bool lifted[SHAPE_LITERALS_MAX];
 };
 
-static void replace(struct search *s, struct ast *x, int place)
+static void replace(struct lift_search *s, struct ast *x, int place)
 {
 	const struct shape *shape = s->lifting->shape;
 	bool negative = x->kind == AST_OP && x->word == S_MINUS && !x->first->next;
@@ -227,7 +227,7 @@ static struct ast *compared_values(const struct ast *x)
 	return x->first->next->kind == AST_LIST ? x->first->next->first : x->first->next;
 }
 
-static void search_assignment(struct search *s, struct ast *value)
+static void search_assignment(struct lift_search *s, struct ast *value)
 {
 	bool is_sum = value->kind == AST_OP && (value->word == S_PLUS || value->word == S_MINUS);
 	struct ast *operand =
@@ -240,7 +240,7 @@ static void search_assignment(struct search *s, struct ast *value)
 }
 
 /* It enters no expression whose text may become a column's name or part of a message. */
-static void search(struct search *s, struct ast *x)
+static void search(struct lift_search *s, struct ast *x)
 {
 	switch (x->kind) {
 	case AST_ROWS:
@@ -284,7 +284,7 @@ static void search(struct search *s, struct ast *x)
 
 void lift_statement(struct emit *m, struct ast *x)
 {
-	struct search s = {.lifting = m->c->lifting, .sql = m->sql.p};
+	struct lift_search s = {.lifting = m->c->lifting, .sql = m->sql.p};
 
 	if (!s.lifting)
 		return;

@@ -15,13 +15,13 @@
 #define RESULT_SCALE_MAX 30 /* unless an operand has more, as MariaDB allows */
 #define WHAT_MAX 200	    /* of an expression in an error */
 
-struct operation {
+struct binary_operator {
 	uint16_t word;
 	const char *function;
 	const char *sign; /* of a bit operation */
 };
 
-static const struct operation operations[] = {
+static const struct binary_operator operations[] = {
 	{S_PLUS, "my_add", NULL},	  {S_MINUS, "my_subtract", NULL},
 	{S_STAR, "my_multiply", NULL},	  {S_SLASH, "my_divide", NULL},
 	{W_DIV, "my_div", NULL},	  {W_MOD, "my_mod", NULL},
@@ -445,8 +445,8 @@ struct typed operator_resolve(struct emit *m, const struct ast *x)
 		return shifted(m, x);
 	if (is_sum(x) && is_sum(x->first))
 		return total(m, x);
-	for (const struct operation *o = operations; o < operations + sizeof operations / sizeof *o;
-	     o++)
+	for (const struct binary_operator *o = operations;
+	     o < operations + sizeof operations / sizeof *o; o++)
 		if (o->word == x->word)
 			return o->sign ? bitwise(m, x, o->function, o->sign)
 				       : arithmetic(m, x, o->function);

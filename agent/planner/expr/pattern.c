@@ -97,7 +97,7 @@ const struct term *pattern_regexp(struct emit *m, const struct term *pattern, bo
 }
 
 /* The first two arguments of a function of regular expressions. */
-struct search {
+struct regexp_operands {
 	struct typed text, pattern;
 	const char *flags; /* to put before the pattern */
 	bool folds;
@@ -105,10 +105,11 @@ struct search {
 
 /* `how`, which may be NULL, has "m" for lines, "n" for a dot that matches their ends, and "c" and
  * "i" for whether case matters, of which the last one counts. */
-static struct search search_of(struct emit *m, const struct ast *call, const struct ast *how)
+static struct regexp_operands search_of(struct emit *m, const struct ast *call,
+					const struct ast *how)
 {
 	static const char *const flags[] = {"", "'(?m)'||", "'(?s)'||", "'(?m)'||'(?s)'||"};
-	struct search s = {.text = resolve_shown(m, call->first)};
+	struct regexp_operands s = {.text = resolve_shown(m, call->first)};
 	unsigned modes = 0;
 
 	s.pattern = resolve_shown(m, call->first->next);
@@ -132,7 +133,7 @@ static struct search search_of(struct emit *m, const struct ast *call, const str
 /* REGEXP_LIKE(text, pattern[, how]) */
 struct typed pattern_regexp_like(struct emit *m, const struct ast *x)
 {
-	struct search s = search_of(m, x, x->first->next->next);
+	struct regexp_operands s = search_of(m, x, x->first->next->next);
 
 	return VALUE(m, typed_truth(false), "my_regexp(%,%,%)", s.text,
 		     pattern_regexp(m, TERM(m, "%%", s.flags, s.pattern), s.folds), s.folds);
@@ -148,7 +149,7 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 	if (!how || how->next)
 		return false;
 
-	struct search s = search_of(m, x, how);
+	struct regexp_operands s = search_of(m, x, how);
 	const struct term *pattern =
 		TERM(m, "%%(%)", s.flags, s.folds ? "'(?i)'||" : "", s.pattern);
 	*ret = VALUE(m, typed_of(instr ? MY_INT : MY_VARCHAR), "my_regexp_%(%,%,%)",

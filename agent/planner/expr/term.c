@@ -10,8 +10,8 @@
 
 enum kind { FORM, LIST, SQL, NAME, TEXT, BLOB, NUMBER };
 
-struct link {
-	struct link *next;
+struct term_link {
+	struct term_link *next;
 	const struct term *term;
 };
 
@@ -22,7 +22,7 @@ struct term {
 		struct slice bytes;
 		int64_t number;
 		struct {
-			struct link *first, *last;
+			struct term_link *first, *last;
 		};
 	};
 	const struct term *operands[];
@@ -110,7 +110,7 @@ struct term *term_list(struct emit *m, const char *separator)
 
 void term_add(struct emit *m, struct term *list, const struct term *t)
 {
-	struct link *link = list && t ? emit_memory(m, sizeof *link) : NULL;
+	struct term_link *link = list && t ? emit_memory(m, sizeof *link) : NULL;
 
 	if (!link)
 		return;
@@ -158,7 +158,7 @@ static void put(struct emit *m, const struct term *t, unsigned depth)
 		emit_put(m, rest);
 		break;
 	case LIST:
-		for (const struct link *l = t->first; l && emit_ok(m); l = l->next) {
+		for (const struct term_link *l = t->first; l && emit_ok(m); l = l->next) {
 			put(m, l->term, depth + 1);
 			emit_put(m, l->next ? t->form : "");
 		}

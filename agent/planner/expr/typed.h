@@ -37,7 +37,7 @@ struct typed {
 	/* A column itself. Results are described by it, and indexes serve it. */
 	const struct scope_column *column;
 	const struct scope_table *table;
-	const struct row *row; /* only for the operands of a comparison: compare.h */
+	const struct row_operand *row; /* only for the operands of a comparison: compare.h */
 };
 
 /* The arguments of a call, or the values of a list. Without memory, n is 0. */

@@ -8,7 +8,7 @@
 #include "agent/planner/show/schema.h"
 
 /* A part of FROM: some tables, and with USING the columns that are seen of them. */
-struct part {
+struct from_part {
 	const struct term *term;
 	struct scope_table *first; /* and all behind it */
 	struct scope_seen *seen;
@@ -25,9 +25,9 @@ struct from {
 	const struct view_rows *rows;
 };
 
-static struct part part_of(struct from *f, const struct ast *x);
+static struct from_part part_of(struct from *f, const struct ast *x);
 
-static void see_all(struct from *f, struct part *p)
+static void see_all(struct from *f, struct from_part *p)
 {
 	const struct scope_table *t = p->first;
 
@@ -54,9 +54,9 @@ static bool are_in_two_databases(const struct scope_table *a, const struct scope
 	return a->database.n && b->database.n && !slice_eq_nocase(a->as, b->as);
 }
 
-static struct part add(struct from *f, struct scope_table *t, const struct term *term)
+static struct from_part add(struct from *f, struct scope_table *t, const struct term *term)
 {
-	struct part p = {.term = term, .first = t};
+	struct from_part p = {.term = term, .first = t};
 
 	if (!t || !emit_ok(f->m))
 		return p;
@@ -104,8 +104,8 @@ static void avoid_hiding(struct from *f, struct scope_table *t)
 		t->as = term_print(f->m, TERM(f->m, "%#%", t->as.n ? t->as : t->name, depth));
 }
 
-static struct part named(struct from *f, const struct plan_columns *columns,
-			 const struct term *term, struct slice alias)
+static struct from_part named(struct from *f, const struct plan_columns *columns,
+			      const struct term *term, struct slice alias)
 {
 	struct scope_table *t = scope_of_columns(f->m, columns, alias);
 
@@ -113,7 +113,7 @@ static struct part named(struct from *f, const struct plan_columns *columns,
 	return add(f, t, t ? TERM(f->m, "% AS %", term, scope_alias(f->m, t)) : NULL);
 }
 
-static struct part cte(struct from *f, const struct scope_cte *c, const struct ast *alias)
+static struct from_part cte(struct from *f, const struct scope_cte *c, const struct ast *alias)
 {
 	const struct term *name = term_name(f->m, c->as);
 
@@ -156,14 +156,14 @@ static void check_hints(struct emit *m, const struct ast *x, const struct my_tab
 }
 
 /* A table or view of a database. */
-static struct part stored(struct from *f, const struct ast *x, struct slice alias)
+static struct from_part stored(struct from *f, const struct ast *x, struct slice alias)
 {
 	struct emit *m = f->m;
 	const struct catalog_table *t = emit_table(m, x);
 	struct plan_columns selected = {0};
 
 	if (!t)
-		return (struct part){0};
+		return (struct from_part){0};
 
 	unsigned source = m->d->attached_n ? plan_source(m->d, database_of(m, x)) : 0;
 	bool expands = t->table.is_view && t->ours;
@@ -197,7 +197,7 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 
 	struct scope_table *table = scope_of_table(m, t, alias);
 	if (!table)
-		return (struct part){0};
+		return (struct from_part){0};
 	table->select = selected.select;
 	if (source) { /* tables of two databases may have the same name */
 		table->database = slice_str(m->d->attached[source - 1].database);
@@ -210,7 +210,7 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 	return add(f, table, term);
 }
 
-static struct part table(struct from *f, const struct ast *x)
+static struct from_part table(struct from *f, const struct ast *x)
 {
 	struct emit *m = f->m;
 	const struct ast *alias = ast_find(x, AST_ALIAS);
@@ -236,7 +236,7 @@ static struct part table(struct from *f, const struct ast *x)
 }
 
 /* JSON_TABLE, LATERAL */
-static struct part lateral(struct from *f, const struct ast *x)
+static struct from_part lateral(struct from *f, const struct ast *x)
 {
 	const struct term *term = NULL;
 	struct scope_table *t =
@@ -245,7 +245,7 @@ static struct part lateral(struct from *f, const struct ast *x)
 	return add(f, t, term);
 }
 
-static struct part derived(struct from *f, const struct ast *x)
+static struct from_part derived(struct from *f, const struct ast *x)
 {
 	struct emit *m = f->m;
 	const struct ast *alias = ast_find(x, AST_ALIAS);
@@ -273,7 +273,7 @@ static const struct term *equal(struct emit *m, const struct scope_seen *a,
 	return resolve_truth(m, &is).term;
 }
 
-static struct scope_seen *find(struct from *f, const struct part *p, struct slice name,
+static struct scope_seen *find(struct from *f, const struct from_part *p, struct slice name,
 			       bool required)
 {
 	struct scope_seen *found = NULL;
@@ -301,7 +301,8 @@ static bool is_named(const struct ast *using, struct slice name)
 }
 
 /* Adds those that are not seen yet. */
-static void see_others(struct scope_seen *seen, uint32_t common, uint32_t *n, const struct part *p)
+static void see_others(struct scope_seen *seen, uint32_t common, uint32_t *n,
+		       const struct from_part *p)
 {
 	for (uint32_t i = 0; i < p->seen_n; i++) {
 		bool merged = false;
@@ -313,8 +314,8 @@ static void see_others(struct scope_seen *seen, uint32_t common, uint32_t *n, co
 }
 
 /* Joins by columns of the same name. They are seen once, before all others. */
-static void merge(struct from *f, const struct ast *join, const struct part *a,
-		  const struct part *b, struct part *ret_part)
+static void merge(struct from *f, const struct ast *join, const struct from_part *a,
+		  const struct from_part *b, struct from_part *ret_part)
 {
 	struct emit *m = f->m;
 	const struct ast *using = ast_find(join, AST_USING);
@@ -322,7 +323,7 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 	struct scope scope = {.outer = f->scope->outer, .tables = a->first, .clause = CLAUSE_ON};
 	const struct scope *outer = m->scope;
 	struct term *tests = term_list(m, " AND ");
-	const struct part *first = join->word == W_RIGHT ? b : a, *second = first == a ? b : a;
+	const struct from_part *first = join->word == W_RIGHT ? b : a, *second = first == a ? b : a;
 	uint32_t n = 0;
 
 	for (const struct ast *x = using ? using->first : NULL; x; x = x->next) {
@@ -356,8 +357,8 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 	ret_part->seen_n = n;
 }
 
-static void see_both(struct from *f, const struct part *a, const struct part *b,
-		     struct part *ret_part)
+static void see_both(struct from *f, const struct from_part *a, const struct from_part *b,
+		     struct from_part *ret_part)
 {
 	struct scope_seen *seen = emit_memory(f->m, (a->seen_n + b->seen_n) * sizeof *seen);
 
@@ -366,7 +367,7 @@ static void see_both(struct from *f, const struct part *a, const struct part *b,
 		seen[ret_part->seen_n++] = i < a->seen_n ? a->seen[i] : b->seen[i - a->seen_n];
 }
 
-static void on(struct from *f, const struct ast *x, struct part *p)
+static void on(struct from *f, const struct ast *x, struct from_part *p)
 {
 	struct emit *m = f->m;
 	struct scope scope = {.outer = f->scope->outer,
@@ -381,13 +382,13 @@ static void on(struct from *f, const struct ast *x, struct part *p)
 	m->scope = outer;
 }
 
-static struct part operand(struct from *f, const struct ast *x, bool apart, bool optional)
+static struct from_part operand(struct from *f, const struct ast *x, bool apart, bool optional)
 {
 	bool nests = apart && x->kind == AST_JOIN;
 
 	f->optional += optional;
 	f->nested += nests;
-	struct part p = part_of(f, x);
+	struct from_part p = part_of(f, x);
 	f->optional -= optional;
 	f->nested -= nests;
 	if (nests) {
@@ -398,7 +399,7 @@ static struct part operand(struct from *f, const struct ast *x, bool apart, bool
 }
 
 /* a RIGHT JOIN b is b LEFT JOIN a, which SQLite does better. */
-static struct part join(struct from *f, const struct ast *x)
+static struct from_part join(struct from *f, const struct ast *x)
 {
 	struct emit *m = f->m;
 	const struct ast *condition = ast_find(x, AST_ON);
@@ -406,9 +407,9 @@ static struct part join(struct from *f, const struct ast *x)
 	const char *how = x->word == W_STRAIGHT_JOIN	? " CROSS JOIN "
 			  : x->word == W_LEFT || turned ? " LEFT JOIN "
 							: " JOIN ";
-	struct part a = operand(f, x->first, turned, turned);
-	struct part b = operand(f, x->first->next, !turned, x->word == W_LEFT);
-	struct part both = {
+	struct from_part a = operand(f, x->first, turned, turned);
+	struct from_part b = operand(f, x->first->next, !turned, x->word == W_LEFT);
+	struct from_part both = {
 		.term = TERM(m, "%%%", turned ? b.term : a.term, how, turned ? a.term : b.term),
 		.first = a.first};
 
@@ -423,7 +424,7 @@ static struct part join(struct from *f, const struct ast *x)
 	return both;
 }
 
-static struct part part_of(struct from *f, const struct ast *x)
+static struct from_part part_of(struct from *f, const struct ast *x)
 {
 	switch (x->kind) {
 	case AST_TABLE:
@@ -436,7 +437,7 @@ static struct part part_of(struct from *f, const struct ast *x)
 		return join(f, x);
 	default:
 		emit_uncovered(f->m);
-		return (struct part){0};
+		return (struct from_part){0};
 	}
 }
 
@@ -460,12 +461,12 @@ const struct term *from_resolve(struct emit *m, const struct ast *from, struct s
 			 .merges = merges(from),
 			 .rows = m->view_rows};
 	struct term *list = term_list(m, ", ");
-	struct part all = {0};
+	struct from_part all = {0};
 
 	m->view_rows = NULL;
 	ret_scope->tables = NULL;
 	for (const struct ast *x = from->first; x && emit_ok(m); x = x->next) {
-		struct part next = part_of(&f, x), both = {0};
+		struct from_part next = part_of(&f, x), both = {0};
 		term_add(m, list, next.term);
 		if (f.merges && emit_ok(m))
 			see_both(&f, &all, &next, &both);

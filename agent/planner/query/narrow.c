@@ -12,7 +12,7 @@
 #define CHOICES_MAX 64		/* of an ENUM */
 #define REPEATED_BYTES_MAX 4096 /* of a FROM and WHERE that are written again */
 
-struct end {
+struct range_end {
 	struct base of;
 	bool last;
 };
@@ -21,7 +21,7 @@ struct end {
 struct needs {
 	struct select *s;
 	struct base group; /* .column NULL: there is one group */
-	struct end ends[ENDS_MAX];
+	struct range_end ends[ENDS_MAX];
 	uint32_t n;
 	bool counts; /* it has no GROUP BY, but counts the values of `group` */
 };
@@ -89,7 +89,7 @@ static bool same(struct base a, struct base b)
 
 static bool add_aggregate(struct needs *n, const struct ast *x)
 {
-	struct end end = {bounds_base(n->s, x->first), call_is(x, "MAX")};
+	struct range_end end = {bounds_base(n->s, x->first), call_is(x, "MAX")};
 
 	if (!end.of.column || x->first->next)
 		return false;
@@ -151,7 +151,7 @@ static bool find_needs(struct needs *n)
 	       add_needs(n, ast_find(x, AST_HAVING)) && add_needs(n, ast_find(x, AST_ORDER));
 }
 
-static const struct term *end_of(struct select *s, struct end end, const struct term *test)
+static const struct term *end_of(struct select *s, struct range_end end, const struct term *test)
 {
 	struct emit *m = s->m;
 	const struct term *key = key_of(m, end.of);
@@ -180,7 +180,7 @@ static const struct term *of_all_rows(const struct needs *n, const struct bounds
 	for (uint32_t i = 0; i < n->n; i++)
 		if (!has_ends(b, n->ends[i].of))
 			return NULL;
-	for (const struct end *e = n->ends; e < n->ends + n->n; e++)
+	for (const struct range_end *e = n->ends; e < n->ends + n->n; e++)
 		term_add(m, rows,
 			 is_local(m, e->of) ? TERM(m, "SELECT %%", rowid_of(s),
 						   rows_where(s, test,
@@ -256,7 +256,7 @@ static const struct term *of_each_value(const struct needs *n, const struct boun
 	struct term *rows = term_list(m, " UNION ALL ");
 	bool needs_any = n->n == 0;
 
-	for (const struct end *e = n->ends; e < n->ends + n->n; e++) {
+	for (const struct range_end *e = n->ends; e < n->ends + n->n; e++) {
 		if (same(e->of, n->group)) {
 			needs_any = true;
 			continue;

@@ -264,7 +264,7 @@ static const struct term *presorted(struct select *s, const struct term *from)
 static void describe(struct select *s)
 {
 	const struct ast *x = s->x;
-	struct scan scan = {.scope = &s->scope, .from = s->from, .where = s->where};
+	struct access_scan scan = {.scope = &s->scope, .from = s->from, .where = s->where};
 
 	if (s->wish.rolled || sort_has_ties(s) || ast_find(x, AST_HAVING))
 		return;

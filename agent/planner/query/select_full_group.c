@@ -120,18 +120,18 @@ static bool is_fixed(const struct dependencies *d, struct scope_seen c)
 }
 
 /* Consecutive tables of FROM, without `end`. */
-struct span {
+struct table_span {
 	const struct scope_table *first, *end;
 };
 
 struct condition {
-	struct span all;
-	struct span filtered; /* the tables whose rows must satisfy it: not those that an outer join
-				 preserves */
+	struct table_span all;
+	struct table_span filtered; /* the tables whose rows must satisfy it: not those that an
+				 outer join preserves */
 	bool optional; /* an outer join around it may add rows of NULLs, which equal no constant */
 };
 
-static struct scope_seen find(struct dependencies *d, struct span in, const struct ast *x)
+static struct scope_seen find(struct dependencies *d, struct table_span in, const struct ast *x)
 {
 	for (const struct scope_table *t = in.first; t != in.end && x->kind == AST_COLUMN;
 	     t = t->next) {
@@ -147,7 +147,7 @@ static struct scope_seen find(struct dependencies *d, struct span in, const stru
 }
 
 /* Does x name a column of these tables? With `varying`, fixed ones do not count. */
-static bool names(struct dependencies *d, struct span in, const struct ast *x, bool varying)
+static bool names(struct dependencies *d, struct table_span in, const struct ast *x, bool varying)
 {
 	struct scope_seen c = find(d, in, x);
 	bool any = c.column && !(varying && is_fixed(d, c));
@@ -210,8 +210,8 @@ static bool joins_by(const struct ast *join, struct slice column)
 }
 
 /* USING and NATURAL. In an outer join, nothing follows unless all common columns are fixed. */
-static void use_common(struct dependencies *d, const struct ast *join, struct span from,
-		       struct span to, bool outer)
+static void use_common(struct dependencies *d, const struct ast *join, struct table_span from,
+		       struct table_span to, bool outer)
 {
 	const struct derived *before = d->first;
 
@@ -239,9 +239,9 @@ static const struct scope_table *use_joins(struct dependencies *d, const struct 
 	if (x->kind != AST_JOIN)
 		return first->next;
 	bool left = x->word == W_LEFT, right = x->word == W_RIGHT;
-	struct span a = {first, use_joins(d, x->first, first, optional || right)};
-	struct span b = {a.end, use_joins(d, x->first->next, a.end, optional || left)};
-	struct span all = {first, b.end};
+	struct table_span a = {first, use_joins(d, x->first, first, optional || right)};
+	struct table_span b = {a.end, use_joins(d, x->first->next, a.end, optional || left)};
+	struct table_span all = {first, b.end};
 	const struct ast *on = ast_find(x, AST_ON);
 
 	if (!right)
@@ -266,7 +266,7 @@ static bool use_conditions(struct dependencies *d)
 {
 	const struct ast *from = ast_find(d->s->x, AST_FROM), *where = ast_find(d->s->x, AST_WHERE);
 	const struct derived *before = d->first;
-	struct span all = {d->s->scope.tables, NULL};
+	struct table_span all = {d->s->scope.tables, NULL};
 	const struct scope_table *next = all.first;
 
 	for (const struct ast *x = from ? from->first : NULL; x; x = x->next)
@@ -284,7 +284,7 @@ static bool is_determined(struct dependencies *d, const struct ast *x)
 			return true;
 	if (select_aggregates(x) || select_has_window(x) || function_is_random(x))
 		return false;
-	while (names(d, (struct span){d->s->scope.tables, NULL}, x, true))
+	while (names(d, (struct table_span){d->s->scope.tables, NULL}, x, true))
 		if (!use_conditions(d))
 			return false;
 	return true;

@@ -149,20 +149,20 @@ static const struct ast *last_distinct(const struct emit *m, const struct ast *c
 }
 
 /* Parts side by side. After PARTS_MAX of a UNION ALL, further ones are packed into subqueries. */
-struct parts {
+struct union_parts {
 	struct term *all, *last; /* the list that takes the next part */
 	unsigned n;
 };
 
-static struct parts parts_from(struct emit *m, const struct term *first)
+static struct union_parts parts_from(struct emit *m, const struct term *first)
 {
 	struct term *all = term_list(m, "");
 
 	term_add(m, all, first);
-	return (struct parts){all, all, 1};
+	return (struct union_parts){all, all, 1};
 }
 
-static void pack(struct emit *m, struct parts *p, const struct term *part)
+static void pack(struct emit *m, struct union_parts *p, const struct term *part)
 {
 	if (p->n++ % PARTS_MAX) {
 		term_add(m, p->last, TERM(m, " UNION ALL %", part));
@@ -239,7 +239,7 @@ static const struct term *resolve_parts(struct emit *m, const struct ast *x, str
 	bool packs = !cte && (last || !compares(x));
 
 	w.compared |= compares(x);
-	struct parts parts = parts_from(m, counted_part(m, &depth, first, w, all));
+	struct union_parts parts = parts_from(m, counted_part(m, &depth, first, w, all));
 	all->select = NULL;
 	if (cte && !cte->ready) {
 		cte->columns = *all;

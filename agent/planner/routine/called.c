@@ -55,7 +55,7 @@ struct reached {
 	const struct catalog_table *view;
 };
 
-struct walk {
+struct called_walk {
 	struct emit *m;
 	const struct catalog *c;
 	called_test *test;
@@ -63,7 +63,7 @@ struct walk {
 	struct reached *reached;
 };
 
-static void reach(struct walk *w, const struct ast *x)
+static void reach(struct called_walk *w, const struct ast *x)
 {
 	const struct definition *d = called_routine(w->c, x);
 	const struct catalog_table *t = x->kind == AST_TABLE ? catalog_table(w->c, x->text) : NULL;
@@ -77,7 +77,7 @@ static void reach(struct walk *w, const struct ast *x)
 		**at = (struct reached){.routine = d, .view = t};
 }
 
-static bool visit(struct walk *w, const struct ast *x, bool within)
+static bool visit(struct called_walk *w, const struct ast *x, bool within)
 {
 	bool any = w->test(w->ctx, x, within);
 
@@ -90,7 +90,7 @@ static bool visit(struct walk *w, const struct ast *x, bool within)
 bool called_any(struct emit *m, const struct catalog *c, const struct ast *x, called_test *test,
 		void *ctx)
 {
-	struct walk w = {.m = m, .c = c, .test = test, .ctx = ctx};
+	struct called_walk w = {.m = m, .c = c, .test = test, .ctx = ctx};
 	bool any = visit(&w, x, false);
 	const char *check;
 	struct slice sql;

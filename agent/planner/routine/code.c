@@ -2,7 +2,7 @@
 
 #include "agent/planner/routine/code_state.h"
 
-struct code_step *making_add(struct making *a, enum code_kind kind, const struct ast *x)
+struct code_step *making_add(struct code_builder *a, enum code_kind kind, const struct ast *x)
 {
 	static _Thread_local struct code_step lost;
 
@@ -16,7 +16,7 @@ struct code_step *making_add(struct making *a, enum code_kind kind, const struct
 	return s;
 }
 
-bool making_has_room(struct making *a, uint32_t n)
+bool making_has_room(struct code_builder *a, uint32_t n)
 {
 	if (n == CODE_NAMES_MAX && !a->rc)
 		a->rc = err_set(a->e, ERR_LIMIT, "the routine has too many declarations");
@@ -39,7 +39,7 @@ const struct ast *code_into(const struct ast *x)
 
 /* --- statements --- */
 
-static uint32_t open_label(struct making *a, struct slice name, bool loop)
+static uint32_t open_label(struct code_builder *a, struct slice name, bool loop)
 {
 	for (uint32_t i = a->open_from; i < a->open_n && name.p; i++)
 		if (my_name_eq(a->labels[a->open[i]].name, name))
@@ -52,7 +52,7 @@ static uint32_t open_label(struct making *a, struct slice name, bool loop)
 	return a->open[a->open_n++] = a->labels_n++;
 }
 
-static void close_label(struct making *a, uint32_t label)
+static void close_label(struct code_builder *a, uint32_t label)
 {
 	if (a->rc)
 		return;
@@ -60,13 +60,13 @@ static void close_label(struct making *a, uint32_t label)
 	a->open_n--;
 }
 
-static void list(struct making *a, const struct ast *x)
+static void list(struct code_builder *a, const struct ast *x)
 {
 	for (; x && !a->rc; x = x->next)
 		making_body(a, x);
 }
 
-static void block(struct making *a, const struct ast *x)
+static void block(struct code_builder *a, const struct ast *x)
 {
 	const struct code before = *a->c;
 	uint32_t label = open_label(a, x->text, false);
@@ -90,7 +90,7 @@ static void block(struct making *a, const struct ast *x)
 }
 
 /* IF, and CASE with or without a value to compare with. */
-static void choice(struct making *a, const struct ast *x)
+static void choice(struct code_builder *a, const struct ast *x)
 {
 	const struct ast *with = ast_find(x, AST_OPERAND);
 	uint32_t end = open_label(a, slice_of(NULL, 0), false), last = CODE_NONE;
@@ -123,7 +123,7 @@ static void choice(struct making *a, const struct ast *x)
 	close_label(a, end);
 }
 
-static void loop(struct making *a, const struct ast *x)
+static void loop(struct code_builder *a, const struct ast *x)
 {
 	const struct ast *test = x->word == W_LOOP ? NULL : x->first, *inside = x->first;
 	uint32_t label = open_label(a, x->text, true), begin = a->c->steps_n, at = begin;
@@ -148,7 +148,7 @@ static void loop(struct making *a, const struct ast *x)
 }
 
 /* A name that only steps know. */
-static uint32_t hidden(struct making *a, enum code_what what, const struct ast *x)
+static uint32_t hidden(struct code_builder *a, enum code_what what, const struct ast *x)
 {
 	uint32_t i = a->c->names_n;
 	struct code_name *new = making_declare(a, what, slice_str(""), i);
@@ -159,7 +159,7 @@ static uint32_t hidden(struct making *a, enum code_what what, const struct ast *
 }
 
 /* The bounds are calculated once. Returns the step that ends the loop. */
-static uint32_t for_range(struct making *a, const struct ast *x, uint32_t label)
+static uint32_t for_range(struct code_builder *a, const struct ast *x, uint32_t label)
 {
 	const struct ast *low = x->first->next, *high = low->next;
 	bool down = x->flags & AST_F_DESC;
@@ -176,7 +176,7 @@ static uint32_t for_range(struct making *a, const struct ast *x, uint32_t label)
 }
 
 /* The same for a cursor, which the loop opens, or a query. */
-static uint32_t for_rows(struct making *a, const struct ast *x, uint32_t label)
+static uint32_t for_rows(struct code_builder *a, const struct ast *x, uint32_t label)
 {
 	const struct ast *rows = x->first->next;
 	uint32_t named =
@@ -197,7 +197,7 @@ static uint32_t for_rows(struct making *a, const struct ast *x, uint32_t label)
 	return test;
 }
 
-static void for_loop(struct making *a, const struct ast *x)
+static void for_loop(struct code_builder *a, const struct ast *x)
 {
 	const struct ast *third = x->first->next->next, *inside = third->next ? third->next : third;
 	struct code *c = a->c;
@@ -219,7 +219,7 @@ static void for_loop(struct making *a, const struct ast *x)
 		making_add(a, CODE_FORGET, NULL)->to = own->cursor;
 }
 
-static void jump(struct making *a, const struct ast *x)
+static void jump(struct code_builder *a, const struct ast *x)
 {
 	if (x->word == W_RETURN) {
 		if (a->c->create->word != W_FUNCTION)
@@ -242,7 +242,7 @@ static void jump(struct making *a, const struct ast *x)
 	       NAME(x->text));
 }
 
-static void set(struct making *a, const struct ast *x)
+static void set(struct code_builder *a, const struct ast *x)
 {
 	bool any = false;
 
@@ -267,7 +267,7 @@ static void set(struct making *a, const struct ast *x)
 	}
 }
 
-static void signal(struct making *a, const struct ast *x)
+static void signal(struct code_builder *a, const struct ast *x)
 {
 	uint32_t i = x->text.n && !(x->flags & AST_F_QUOTED)
 			     ? making_find(a, CODE_CONDITION, x->text)
@@ -299,7 +299,7 @@ int code_check_nested(const struct ast *x, enum word within, struct err *e)
 	return 0;
 }
 
-static void plain(struct making *a, const struct ast *x)
+static void plain(struct code_builder *a, const struct ast *x)
 {
 	const char *what = x->kind == AST_USE		? "USE"
 			   : x->kind == AST_LOAD	? "LOAD DATA"
@@ -318,7 +318,7 @@ static void plain(struct making *a, const struct ast *x)
 	making_add(a, CODE_RUN, x);
 }
 
-void making_body(struct making *a, const struct ast *x)
+void making_body(struct code_builder *a, const struct ast *x)
 {
 	switch (x->kind) {
 	case AST_BLOCK:
@@ -373,7 +373,7 @@ void making_body(struct making *a, const struct ast *x)
 
 /* --- the whole --- */
 
-static void *room(struct making *a, uint32_t n, size_t size)
+static void *room(struct code_builder *a, uint32_t n, size_t size)
 {
 	void *p = ast_allocate(a->memory, n * size);
 
@@ -392,7 +392,7 @@ static uint32_t count(const struct ast *x)
 	return n;
 }
 
-static void parameters(struct making *a, const struct ast *create)
+static void parameters(struct code_builder *a, const struct ast *create)
 {
 	struct code *c = a->c;
 	const struct ast *type = ast_find(create, AST_TYPE);
@@ -417,7 +417,7 @@ static void parameters(struct making *a, const struct ast *create)
 int code_new(struct code *ret_code, const struct ast *create, const char *database,
 	     uint16_t collation, struct ast_memory *memory, struct err *e)
 {
-	struct making a = {.c = ret_code, .memory = memory, .e = e, .collation = collation};
+	struct code_builder a = {.c = ret_code, .memory = memory, .e = e, .collation = collation};
 	const struct ast *statement = create->first;
 	uint32_t n = count(create), steps_n = 3 * n + 8;
 

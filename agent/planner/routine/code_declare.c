@@ -15,18 +15,18 @@ uint32_t code_find(const struct code *c, enum code_what what, struct slice name,
 	return CODE_NONE;
 }
 
-uint32_t making_find(const struct making *a, enum code_what what, struct slice name)
+uint32_t making_find(const struct code_builder *a, enum code_what what, struct slice name)
 {
 	return code_find(a->c, what, name, a->c->steps_n);
 }
 
-void making_check_name(struct making *a, const struct ast *x)
+void making_check_name(struct code_builder *a, const struct ast *x)
 {
 	if (x->kind == AST_NAME && making_find(a, CODE_VARIABLE, x->text) == CODE_NONE)
 		refuse(a, 1327, "42000", "Undeclared variable: %.*s", NAME(x->text));
 }
 
-void making_check_names(struct making *a, const struct ast *list)
+void making_check_names(struct code_builder *a, const struct ast *list)
 {
 	for (const struct ast *x = list ? list->first : NULL; x; x = x->next)
 		making_check_name(a, x);
@@ -35,7 +35,7 @@ void making_check_names(struct making *a, const struct ast *list)
 /* --- declarations --- */
 
 /* `first`: the first declaration of this block. It is there from the next step on. */
-struct code_name *making_declare(struct making *a, enum code_what what, struct slice name,
+struct code_name *making_declare(struct code_builder *a, enum code_what what, struct slice name,
 				 uint32_t first)
 {
 	static const char *const kinds[] = {"variable", "cursor", "condition", "variable"};
@@ -59,7 +59,7 @@ struct code_name *making_declare(struct making *a, enum code_what what, struct s
 	return new;
 }
 
-void making_read_type(struct making *a, const struct ast *type, struct slice name,
+void making_read_type(struct code_builder *a, const struct ast *type, struct slice name,
 		      struct my_type *ret)
 {
 	if (!a->rc)
@@ -67,7 +67,7 @@ void making_read_type(struct making *a, const struct ast *type, struct slice nam
 }
 
 /* A default value may be that of another variable with the same name. */
-static void variables(struct making *a, const struct ast *x, uint32_t first)
+static void variables(struct code_builder *a, const struct ast *x, uint32_t first)
 {
 	const struct ast *type = ast_find(x, AST_TYPE);
 	struct code *c = a->c;
@@ -84,14 +84,14 @@ static void variables(struct making *a, const struct ast *x, uint32_t first)
 		c->names[i].from = c->steps_n;
 }
 
-static void cursor(struct making *a, const struct ast *x, uint32_t first)
+static void cursor(struct code_builder *a, const struct ast *x, uint32_t first)
 {
 	making_add(a, CODE_FORGET, NULL)->to = a->c->names_n;
 	making_declare(a, CODE_CURSOR, x->first->first->text, first)->x = x->first->next;
 }
 
 /* Five digits or capitals; those of success are none. */
-void making_check_state(struct making *a, struct slice state)
+void making_check_state(struct code_builder *a, struct slice state)
 {
 	bool good = state.n == 5 && memcmp(state.p, "00", 2) != 0;
 
@@ -101,7 +101,7 @@ void making_check_state(struct making *a, struct slice state)
 		refuse(a, 1407, "42000", "Bad SQLSTATE: '%.*s'", NAME(state));
 }
 
-static void check_condition(struct making *a, const struct ast *x)
+static void check_condition(struct code_builder *a, const struct ast *x)
 {
 	if (x->kind == AST_NAME && making_find(a, CODE_CONDITION, x->text) == CODE_NONE)
 		refuse(a, 1319, "42000", "Undefined CONDITION: %.*s", NAME(x->text));
@@ -109,7 +109,7 @@ static void check_condition(struct making *a, const struct ast *x)
 		making_check_state(a, x->text);
 }
 
-static void handler(struct making *a, const struct ast *x)
+static void handler(struct code_builder *a, const struct ast *x)
 {
 	const struct ast *statement = x->first;
 	struct code *c = a->c;
@@ -129,14 +129,14 @@ static void handler(struct making *a, const struct ast *x)
 	over->to = c->handlers[i].behind = c->steps_n;
 }
 
-static void condition(struct making *a, const struct ast *x, uint32_t first)
+static void condition(struct code_builder *a, const struct ast *x, uint32_t first)
 {
 	check_condition(a, x->first->next);
 	making_declare(a, CODE_CONDITION, x->first->first->text, first)->x = x->first->next;
 }
 
 /* Variables and conditions come first, then cursors, then handlers. */
-const struct ast *making_declarations(struct making *a, const struct ast *x)
+const struct ast *making_declarations(struct code_builder *a, const struct ast *x)
 {
 	uint32_t first = a->c->names_n;
 	unsigned order = 0;

@@ -14,7 +14,7 @@ struct label {
 	uint32_t begin, end;
 };
 
-struct making {
+struct code_builder {
 	struct code *c;
 	struct ast_memory *memory;
 	struct err *e;
@@ -33,22 +33,22 @@ struct making {
 #define NAME(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
 
 /* code.c */
-struct code_step *making_add(struct making *a, enum code_kind kind, const struct ast *x);
+struct code_step *making_add(struct code_builder *a, enum code_kind kind, const struct ast *x);
 /* `n`: the current count of something that CODE_NAMES_MAX limits. */
-bool making_has_room(struct making *a, uint32_t n);
-void making_body(struct making *a, const struct ast *x);
+bool making_has_room(struct code_builder *a, uint32_t n);
+void making_body(struct code_builder *a, const struct ast *x);
 
 /* code_declare.c */
-uint32_t making_find(const struct making *a, enum code_what what, struct slice name);
+uint32_t making_find(const struct code_builder *a, enum code_what what, struct slice name);
 /* Reject a NAME, or any in a list, that is not a variable. */
-void making_check_name(struct making *a, const struct ast *x);
-void making_check_names(struct making *a, const struct ast *list);
-void making_check_state(struct making *a, struct slice state);
-struct code_name *making_declare(struct making *a, enum code_what what, struct slice name,
+void making_check_name(struct code_builder *a, const struct ast *x);
+void making_check_names(struct code_builder *a, const struct ast *list);
+void making_check_state(struct code_builder *a, struct slice state);
+struct code_name *making_declare(struct code_builder *a, enum code_what what, struct slice name,
 				 uint32_t first);
-void making_read_type(struct making *a, const struct ast *type, struct slice name,
+void making_read_type(struct code_builder *a, const struct ast *type, struct slice name,
 		      struct my_type *ret);
 /* Compiles the declarations at the start of a block. Returns the statement after them. */
-const struct ast *making_declarations(struct making *a, const struct ast *x);
+const struct ast *making_declarations(struct code_builder *a, const struct ast *x);
 
 #endif

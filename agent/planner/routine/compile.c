@@ -371,7 +371,7 @@ const struct term *compile_new_rowid(struct emit *m)
 			    : term_word(m, "NEW._rowid_");
 }
 
-void compile_trigger(struct program *p, const struct trigger *trigger, const bool *sets)
+void compile_trigger(struct rule_program *p, const struct trigger *trigger, const bool *sets)
 {
 	const struct my_table *t = p->row.table;
 	struct emit *m = p->m;

@@ -20,7 +20,7 @@ struct typed compile_function(struct emit *m, const struct catalog *c, const str
 
 /* Writes the statements of a stored trigger, or in a script one that calls the stored trigger.
  * `sets`: the columns of NEW that it assigns, which must be in p's registers. */
-void compile_trigger(struct program *p, const struct trigger *trigger, const bool *sets);
+void compile_trigger(struct rule_program *p, const struct trigger *trigger, const bool *sets);
 /* With m->unborn, the rowid of NEW. It is NULL if a script runs the program, before the write. */
 const struct term *compile_new_rowid(struct emit *m);
 

@@ -9,7 +9,7 @@
 
 #define VALUE_BYTES_MAX (64u << 20)
 
-static int parse(struct frame *f, const struct definition *d, struct err *e)
+static int parse(struct routine_frame *f, const struct definition *d, struct err *e)
 {
 	struct parse_options o = {.modes = sql_mode_of_parser(sql_mode_read(d->modes, NULL)),
 				  .version = LEXER_VERSION};
@@ -27,9 +27,9 @@ static int parse(struct frame *f, const struct definition *d, struct err *e)
 			: err_set(e, ERR_CORRUPT, "the routine's definition cannot be read");
 }
 
-int frame_new(struct frame **ret_frame, const struct definition *d, struct err *e)
+int frame_new(struct routine_frame **ret_frame, const struct definition *d, struct err *e)
 {
-	struct frame *f = calloc(1, sizeof *f);
+	struct routine_frame *f = calloc(1, sizeof *f);
 	int rc = f ? parse(f, d, e) : err_set(e, ERR_NOMEM, "no memory for a routine");
 
 	if (!rc) {
@@ -51,7 +51,7 @@ int frame_new(struct frame **ret_frame, const struct definition *d, struct err *
 	return 0;
 }
 
-void frame_free(struct frame *f)
+void frame_free(struct routine_frame *f)
 {
 	if (!f)
 		return;
@@ -66,7 +66,7 @@ void frame_free(struct frame *f)
 	free(f);
 }
 
-struct slice frame_text(const struct frame *f, const struct ast *x)
+struct slice frame_text(const struct routine_frame *f, const struct ast *x)
 {
 	return slice_of(f->sql.p + x->at, x->n);
 }
@@ -82,11 +82,11 @@ static bool writes_table(const struct ast *x, struct slice name)
 	return false;
 }
 
-bool frame_writes_named(const struct frame *f, const struct ast *x)
+bool frame_writes_named(const struct routine_frame *f, const struct ast *x)
 {
 	bool writes = false;
 
-	for (const struct frame *at = f; at && x->kind == AST_TABLE; at = at->outer) {
+	for (const struct routine_frame *at = f; at && x->kind == AST_TABLE; at = at->outer) {
 		writes |= writes_table(at->code.create, x->text);
 		if (writes && at->code.create->word == W_FUNCTION)
 			return true;
@@ -99,17 +99,17 @@ bool frame_writes_named(const struct frame *f, const struct ast *x)
 
 /* --- values --- */
 
-bool frame_assigns(const struct frame *f)
+bool frame_assigns(const struct routine_frame *f)
 {
 	return f && f->at < f->code.steps_n &&
 	       (f->code.steps[f->at].kind == CODE_SET || f->code.steps[f->at].kind == CODE_RETURN);
 }
 
-int frame_set(struct frame *f, uint32_t i, struct value v, const struct my_type *from,
+int frame_set(struct routine_frame *f, uint32_t i, struct value v, const struct my_type *from,
 	      struct err *ret_fault)
 {
 	const struct code_name *to = &f->code.names[i];
-	struct local *l = &f->locals[i];
+	struct routine_local *l = &f->locals[i];
 	struct stored_fault fault = {0};
 	char digits[DECIMAL_TEXT_MAX], name[300];
 	struct buf room, kept;

@@ -27,7 +27,7 @@ struct raised {
 	char text[ERR_TEXT_MAX];
 };
 
-struct local {
+struct routine_local {
 	struct value value; /* as a column of its type has it; a text is in `text` */
 	struct buf text;
 };
@@ -52,23 +52,23 @@ struct handling {
 };
 
 /* Where a parameter's value goes at the end. */
-struct target {
+struct param_target {
 	struct slice variable; /* @variable; .p NULL: a local one of the caller */
 	uint32_t local;	       /* CODE_NONE: nowhere */
 	bool sent;	       /* to the client, for a ? of its prepared statement */
 };
 
-struct frame {
-	struct frame *outer;
+struct routine_frame {
+	struct routine_frame *outer;
 	struct ast_memory memory;
 	struct slice name, sql;
 	struct code code;
-	uint32_t at;	      /* the step in progress */
-	bool begun;	      /* its arguments have their values */
-	bool dynamic;	      /* it was called by dynamic SQL */
-	struct local *locals; /* by the places in code.names; so are */
+	uint32_t at;		      /* the step in progress */
+	bool begun;		      /* its arguments have their values */
+	bool dynamic;		      /* it was called by dynamic SQL */
+	struct routine_local *locals; /* by the places in code.names; so are */
 	struct opened *cursors;
-	struct target *targets; /* of the parameters */
+	struct param_target *targets; /* of the parameters */
 	struct handling handlings[FRAME_HANDLERS_MAX];
 	unsigned handlings_n;
 	size_t held_bytes;	/* of its memory and its variables' texts: agent/mysql/budget.h */
@@ -80,12 +80,12 @@ struct frame {
 };
 
 /* Its text is copied. Errors are MySQL's. */
-int frame_new(struct frame **ret_frame, const struct definition *d, struct err *e);
-void frame_free(struct frame *f); /* its cursors must be closed */
+int frame_new(struct routine_frame **ret_frame, const struct definition *d, struct err *e);
+void frame_free(struct routine_frame *f); /* its cursors must be closed */
 
 /* Converts a value of type `from` (NULL: not known) to the variable's. *ret_fault: ERR_REFUSED,
  * with MySQL's error; what is stored then is the nearest value, for non-strict callers. */
-int frame_set(struct frame *f, uint32_t local, struct value v, const struct my_type *from,
+int frame_set(struct routine_frame *f, uint32_t local, struct value v, const struct my_type *from,
 	      struct err *ret_fault);
 
 /* A DECIMAL with all digits of its scale, into DECIMAL_TEXT_MAX bytes. Returns the length. */
@@ -97,15 +97,15 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 
 /* Puts the variables' values into a statement's tree, and takes its INTO out. Returns whether
  * the statement names a variable. */
-bool frame_put(const struct frame *f, struct ast *statement, struct ast_memory *memory);
+bool frame_put(const struct routine_frame *f, struct ast *statement, struct ast_memory *memory);
 
 /* Does the statement name a table that a function around it writes, or one of its procedures? */
-bool frame_writes_named(const struct frame *f, const struct ast *statement);
+bool frame_writes_named(const struct routine_frame *f, const struct ast *statement);
 
 /* Does the current step compute the value of a variable, or of the function? */
-bool frame_assigns(const struct frame *f);
+bool frame_assigns(const struct routine_frame *f);
 
 /* The text of a part of the body. */
-struct slice frame_text(const struct frame *f, const struct ast *x);
+struct slice frame_text(const struct routine_frame *f, const struct ast *x);
 
 #endif

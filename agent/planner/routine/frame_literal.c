@@ -136,14 +136,14 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 /* --- statements --- */
 
 /* The step at which the names of the current statement are resolved. */
-static uint32_t scope_of(const struct frame *f)
+static uint32_t scope_of(const struct routine_frame *f)
 {
 	const struct code_step *s = f->at < f->code.steps_n ? &f->code.steps[f->at] : NULL;
 
 	return s && s->kind == CODE_OPEN ? f->code.names[s->to].from : f->at;
 }
 
-static uint32_t variable_of(const struct frame *f, const struct ast *x)
+static uint32_t variable_of(const struct routine_frame *f, const struct ast *x)
 {
 	return x->kind == AST_COLUMN && !x->first
 		       ? code_find(&f->code, CODE_VARIABLE, x->text, scope_of(f))
@@ -151,7 +151,7 @@ static uint32_t variable_of(const struct frame *f, const struct ast *x)
 }
 
 /* r.a in FOR r IN …: the cursor that has the row, and the column's place. NULL: it is none. */
-static const struct opened *field_of(const struct frame *f, const struct ast *x,
+static const struct opened *field_of(const struct routine_frame *f, const struct ast *x,
 				     uint32_t *ret_place)
 {
 	uint32_t record = x->kind == AST_COLUMN && x->first && !x->first->first
@@ -168,7 +168,7 @@ static const struct opened *field_of(const struct frame *f, const struct ast *x,
 	return NULL;
 }
 
-static bool put_field(const struct frame *f, struct ast *x, struct ast_memory *memory)
+static bool put_field(const struct routine_frame *f, struct ast *x, struct ast_memory *memory)
 {
 	uint32_t place;
 	const struct opened *o = field_of(f, x, &place);
@@ -185,7 +185,7 @@ static bool put_field(const struct frame *f, struct ast *x, struct ast_memory *m
 }
 
 /* A column of the result has the variable's name. */
-static void name_items(const struct frame *f, struct ast *items, struct ast_memory *memory)
+static void name_items(const struct routine_frame *f, struct ast *items, struct ast_memory *memory)
 {
 	for (struct ast *x = items->first; x; x = x->next) {
 		struct ast *value =
@@ -201,7 +201,7 @@ static void name_items(const struct frame *f, struct ast *items, struct ast_memo
 }
 
 /* Also with a plus sign, which means nothing. */
-static bool is_variable(const struct frame *f, const struct ast *x)
+static bool is_variable(const struct routine_frame *f, const struct ast *x)
 {
 	uint32_t place;
 
@@ -210,7 +210,7 @@ static bool is_variable(const struct frame *f, const struct ast *x)
 	return variable_of(f, x) != CODE_NONE || field_of(f, x, &place);
 }
 
-static bool put(const struct frame *f, struct ast *x, struct ast_memory *memory)
+static bool put(const struct routine_frame *f, struct ast *x, struct ast_memory *memory)
 {
 	struct ast *child = x->first;
 	uint32_t i = variable_of(f, x);
@@ -265,7 +265,7 @@ static void take_into_out(struct ast *x, const struct ast *into)
 	}
 }
 
-bool frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
+bool frame_put(const struct routine_frame *f, struct ast *x, struct ast_memory *memory)
 {
 	bool rows = ast_is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
 		    x->kind == AST_DELETE || x->kind == AST_SET || x->kind == AST_DO ||

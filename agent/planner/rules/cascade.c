@@ -35,7 +35,7 @@ const struct term *cascade_name_row(struct emit *m, const struct my_table *t, co
 	return TERM(m, "my_local(%,0,%)", quoted(m, change_of(m, t, W_DELETE)), rowid);
 }
 
-struct listing {
+struct cascade_listing {
 	struct emit *m;
 	const struct catalog *c;
 	enum word event;
@@ -44,7 +44,7 @@ struct listing {
 };
 
 /* The tables that a join only reads are listed too. */
-static void add(struct listing *l, const struct ast *x)
+static void add(struct cascade_listing *l, const struct ast *x)
 {
 	const struct catalog_table *t = x->kind == AST_TABLE ? catalog_table(l->c, x->text) : NULL;
 	struct view_base base = {.table = t ? &t->table : NULL};
@@ -62,9 +62,9 @@ static void add(struct listing *l, const struct ast *x)
 		add(l, x);
 }
 
-static struct listing list(struct emit *m, const struct catalog *c, const struct ast *x)
+static struct cascade_listing list(struct emit *m, const struct catalog *c, const struct ast *x)
 {
-	struct listing l = {.m = m, .c = c, .changes = term_list(m, "")};
+	struct cascade_listing l = {.m = m, .c = c, .changes = term_list(m, "")};
 
 	l.event = x->kind == AST_UPDATE || ast_find(x, AST_UPSERT) ? W_UPDATE
 		  : x->kind == AST_DELETE || x->word == W_REPLACE  ? W_DELETE
@@ -84,6 +84,6 @@ const struct term *cascade_list_if_needed(struct emit *m, const struct ast *x)
 
 	if (!c)
 		return NULL;
-	struct listing l = list(m, c, x);
+	struct cascade_listing l = list(m, c, x);
 	return l.reached ? quoted(m, l.changes) : NULL;
 }

@@ -16,14 +16,14 @@
 #include "common/mysql/schema/type_read.h"
 #include "common/mysql/session_notes.h"
 
-struct guard {
-	const struct guard *outer;
+struct rule_guard {
+	const struct rule_guard *outer;
 	unsigned number;
 	struct slice label; /* of a block */
 };
 
 /* A declared variable is a table without a name in m->locals. */
-struct local {
+struct rule_local {
 	struct scope_table table;
 	struct scope_column seen;
 	struct my_column column;
@@ -38,13 +38,13 @@ static void refuse(struct emit *m, const char *what)
 
 /* --- registers --- */
 
-static void put_register(const struct program *p, unsigned number, char end)
+static void put_register(const struct rule_program *p, unsigned number, char end)
 {
 	EMIT(p->m, "my_local($t", p->frame);
 	emit_printf(p->m, ",%u%c", number, end);
 }
 
-static struct slice register_sql(const struct program *p, unsigned number)
+static struct slice register_sql(const struct rule_program *p, unsigned number)
 {
 	size_t at = p->m->out->len;
 
@@ -52,7 +52,7 @@ static struct slice register_sql(const struct program *p, unsigned number)
 	return emit_take(p->m, at);
 }
 
-static void store(const struct program *p, unsigned number, size_t at)
+static void store(const struct rule_program *p, unsigned number, size_t at)
 {
 	size_t middle = p->m->out->len;
 
@@ -61,7 +61,7 @@ static void store(const struct program *p, unsigned number, size_t at)
 	emit_put(p->m, ")");
 }
 
-void program_step(struct program *p, size_t at)
+void program_step(struct rule_program *p, size_t at)
 {
 	struct emit *m = p->m;
 	size_t middle = m->out->len;
@@ -79,13 +79,13 @@ void program_step(struct program *p, size_t at)
 	emit_put(m, alone ? "; " : p->script ? " THEN my_skip()" : " THEN 0");
 }
 
-static void set(struct program *p, unsigned number, size_t at)
+static void set(struct rule_program *p, unsigned number, size_t at)
 {
 	store(p, number, at);
 	program_step(p, at);
 }
 
-static void set_to(struct program *p, unsigned number, const char *sql)
+static void set_to(struct rule_program *p, unsigned number, const char *sql)
 {
 	size_t at = p->m->out->len;
 
@@ -93,7 +93,7 @@ static void set_to(struct program *p, unsigned number, const char *sql)
 	set(p, number, at);
 }
 
-void program_set(struct program *p, uint32_t column, size_t at)
+void program_set(struct rule_program *p, uint32_t column, size_t at)
 {
 	set(p, column, at);
 	at = p->m->out->len;
@@ -119,17 +119,18 @@ static bool init_row(struct emit *m, struct changed *c, const struct my_table *t
 	return emit_ok(m);
 }
 
-bool program_init(struct program *p, struct emit *m, const struct my_table *t, struct slice frame,
-		  struct slice row, struct slice old)
+bool program_init(struct rule_program *p, struct emit *m, const struct my_table *t,
+		  struct slice frame, struct slice row, struct slice old)
 {
-	*p = (struct program){.m = m, .frame = frame, .registers_n = t->columns_n};
+	*p = (struct rule_program){.m = m, .frame = frame, .registers_n = t->columns_n};
 	return init_row(m, &p->row, t, "NEW", row) && init_row(m, &p->old, t, "OLD", old);
 }
 
 /* --- assignments --- */
 
 /* Writes an expression that assigns the value and is not true. */
-static void put_assignment(struct program *p, const struct ast *target, const struct ast *value)
+static void put_assignment(struct rule_program *p, const struct ast *target,
+			   const struct ast *value)
 {
 	struct emit *m = p->m;
 	const struct scope_table *table = NULL;
@@ -161,11 +162,11 @@ static void put_assignment(struct program *p, const struct ast *target, const st
 	emit_stored(m, value, p->row.table, &column, 1);
 	store(p,
 	      table->name.n ? (unsigned)(c - table->columns)
-			    : ((const struct local *)table)->number,
+			    : ((const struct rule_local *)table)->number,
 	      at);
 }
 
-static void put_set(struct program *p, const struct ast *x)
+static void put_set(struct rule_program *p, const struct ast *x)
 {
 	for (const struct ast *a = x->first; a; a = a->next) {
 		size_t at = p->m->out->len;
@@ -177,7 +178,7 @@ static void put_set(struct program *p, const struct ast *x)
 	}
 }
 
-static void put_declare(struct program *p, const struct ast *x)
+static void put_declare(struct rule_program *p, const struct ast *x)
 {
 	const struct ast *names = ast_find(x, AST_NAMES), *type = ast_find(x, AST_TYPE);
 	static const struct ast null = {.kind = AST_NULL};
@@ -189,7 +190,7 @@ static void put_declare(struct program *p, const struct ast *x)
 	}
 
 	for (const struct ast *name = names->first; name && emit_ok(m); name = name->next) {
-		struct local *v = emit_memory(m, sizeof *v);
+		struct rule_local *v = emit_memory(m, sizeof *v);
 		size_t at = m->out->len;
 		if (!v || (m->rc = my_type_read(type, p->row.table->collation, name->text,
 						m->memory, &v->column.type, m->e)))
@@ -208,7 +209,7 @@ static void put_declare(struct program *p, const struct ast *x)
 }
 
 /* SELECT … INTO leaves its variables unchanged if it finds no row. */
-static void put_select(struct program *p, const struct ast *x)
+static void put_select(struct rule_program *p, const struct ast *x)
 {
 	const struct ast *into = ast_find(x, AST_INTO);
 	struct plan_columns columns = {0};
@@ -271,7 +272,7 @@ const struct term *program_signal(struct emit *m, const struct ast *x)
 		    item_of(m, x, "MESSAGE_TEXT", "'Unhandled user-defined exception condition'"));
 }
 
-static void put_signal(struct program *p, const struct ast *x)
+static void put_signal(struct rule_program *p, const struct ast *x)
 {
 	size_t at = p->m->out->len;
 
@@ -281,7 +282,7 @@ static void put_signal(struct program *p, const struct ast *x)
 	program_step(p, at);
 }
 
-static void set_direct(struct program *p, const struct term *list)
+static void set_direct(struct rule_program *p, const struct term *list)
 {
 	size_t at = p->m->out->len;
 
@@ -322,7 +323,7 @@ void program_put_write(struct emit *m, const struct ast *x, struct slice guard)
 	m->lax = lax;
 }
 
-static void put_write(struct program *p, const struct ast *x)
+static void put_write(struct rule_program *p, const struct ast *x)
 {
 	struct emit *m = p->m;
 	unsigned outer = p->registers_n;
@@ -342,12 +343,12 @@ static void put_write(struct program *p, const struct ast *x)
 
 /* --- control --- */
 
-static void put_statement(struct program *p, const struct ast *x);
+static void put_statement(struct rule_program *p, const struct ast *x);
 
 /* Returns a guard that is false, also if an earlier row has set it. */
-static struct guard new_guard(struct program *p)
+static struct rule_guard new_guard(struct rule_program *p)
 {
-	struct guard g = {.outer = p->guard, .number = p->registers_n++};
+	struct rule_guard g = {.outer = p->guard, .number = p->registers_n++};
 
 	p->guard = NULL;
 	set_to(p, g.number, "0");
@@ -355,10 +356,10 @@ static struct guard new_guard(struct program *p)
 	return g;
 }
 
-static void put_block(struct program *p, const struct ast *block)
+static void put_block(struct rule_program *p, const struct ast *block)
 {
 	struct scope_table *locals = p->m->locals;
-	struct guard g = {.outer = p->guard};
+	struct rule_guard g = {.outer = p->guard};
 
 	if (block->text.n) {
 		g = new_guard(p);
@@ -374,7 +375,7 @@ static void put_block(struct program *p, const struct ast *block)
 }
 
 /* The outer guards are cleared first, since these steps depend on the innermost one. */
-static void put_leave(struct program *p, const struct guard *g, struct slice label)
+static void put_leave(struct rule_program *p, const struct rule_guard *g, struct slice label)
 {
 	if (!g) {
 		emit_fail(p->m, 1308, "42000", "LEAVE with no matching label: %.*s", (int)label.n,
@@ -387,10 +388,10 @@ static void put_leave(struct program *p, const struct guard *g, struct slice lab
 	set_to(p, g->number, "0");
 }
 
-static void put_branches(struct program *p, const struct ast *x)
+static void put_branches(struct rule_program *p, const struct ast *x)
 {
 	const struct ast *operand = ast_find(x, AST_OPERAND);
-	struct guard open = new_guard(p); /* no branch has been taken */
+	struct rule_guard open = new_guard(p); /* no branch has been taken */
 	struct emit *m = p->m;
 
 	set_to(p, open.number, "1");
@@ -402,7 +403,7 @@ static void put_branches(struct program *p, const struct ast *x)
 			break;
 		}
 
-		struct guard taken = new_guard(p);
+		struct rule_guard taken = new_guard(p);
 		size_t at = m->out->len;
 		if (operand)
 			emit_term(m, compare_pair(m, S_EQ, resolve_raw(m, operand->first),
@@ -423,9 +424,9 @@ static void put_branches(struct program *p, const struct ast *x)
 	p->guard = open.outer;
 }
 
-static void put_statement(struct program *p, const struct ast *x)
+static void put_statement(struct rule_program *p, const struct ast *x)
 {
-	static void (*const writers[])(struct program *, const struct ast *) = {
+	static void (*const writers[])(struct rule_program *, const struct ast *) = {
 		[AST_BLOCK] = put_block,   [AST_IF] = put_branches,	[AST_CASE] = put_branches,
 		[AST_SET] = put_set,	   [AST_DECLARE] = put_declare, [AST_SELECT] = put_select,
 		[AST_SIGNAL] = put_signal, [AST_INSERT] = put_write,	[AST_UPDATE] = put_write,
@@ -446,7 +447,7 @@ static void put_statement(struct program *p, const struct ast *x)
 		refuse(p->m, "this statement");
 }
 
-void program_compile(struct program *p, const struct trigger *trigger)
+void program_compile(struct rule_program *p, const struct trigger *trigger)
 {
 	struct emit *m = p->m;
 	const struct emit outer = *m;

@@ -19,29 +19,29 @@
 
 struct trigger;
 
-struct program {
+struct rule_program {
 	struct emit *m;
 	struct slice frame;
 	struct changed row,
 		old;	      /* NEW and OLD. row.values has the columns that are in registers. */
 	unsigned registers_n; /* the first ones belong to the columns */
-	const struct guard *guard; /* NULL: always */
+	const struct rule_guard *guard; /* NULL: always */
 	bool script;
 };
 
 /* `row` and `old` are SQLite's names of the rows. Returns false without memory. */
-bool program_init(struct program *p, struct emit *m, const struct my_table *t, struct slice frame,
-		  struct slice row, struct slice old);
+bool program_init(struct rule_program *p, struct emit *m, const struct my_table *t,
+		  struct slice frame, struct slice row, struct slice old);
 /* The beginning and end of a script's statement that has steps. */
 #define PROGRAM_OPEN "SELECT CASE WHEN 0 THEN 0"
 #define PROGRAM_CLOSE " END; "
 
 /* Makes a step of the expression from `at` on. If it is true, a CASE ends with 0, and a script
  * skips its row. */
-void program_step(struct program *p, size_t at);
+void program_step(struct rule_program *p, size_t at);
 /* Assigns the stored value from `at` on to a column of NEW. */
-void program_set(struct program *p, uint32_t column, size_t at);
-void program_compile(struct program *p, const struct trigger *trigger);
+void program_set(struct rule_program *p, uint32_t column, size_t at);
+void program_compile(struct rule_program *p, const struct trigger *trigger);
 /* For a write in a body. The first returns cascade_list_if_needed(). The second writes statements
  * that have an effect only if `guard` is true or empty. */
 const struct term *program_begin_write(struct emit *m, const struct ast *x);

@@ -12,7 +12,7 @@
 
 #include <stdio.h>
 
-void rules_put(struct program *p, struct slice text, const struct my_column *column)
+void rules_put(struct rule_program *p, struct slice text, const struct my_column *column)
 {
 	const struct scope scope = {.tables = &p->row.scope};
 	struct emit *m = p->m;
@@ -67,7 +67,7 @@ void rules_put_failure(struct emit *m, const struct my_check *check)
 	emit_text(m, emit_take(m, at));
 }
 
-void rules_expand(struct program *p)
+void rules_expand(struct rule_program *p)
 {
 	const struct my_table *t = p->row.table;
 

@@ -28,13 +28,13 @@ struct insert;
 
 /* Parses one of the table's expressions and writes it for the program's row: as `column` stores it,
  * or as a condition if that is NULL. */
-void rules_put(struct program *p, struct slice text, const struct my_column *column);
+void rules_put(struct rule_program *p, struct slice text, const struct my_column *column);
 /* The table's enforced checks, one after another. *at begins as 0. Returns false after the last. */
 bool rules_next_check(const struct my_table *t, uint32_t *at, struct my_check *ret);
 /* SQLite's message for a check that fails, as a string. */
 void rules_put_failure(struct emit *m, const struct my_check *check);
 /* From now on, the program's generated columns stand for their expressions. */
-void rules_expand(struct program *p);
+void rules_expand(struct rule_program *p);
 /* Puts the session's settings into the descriptor of a statement that may fire triggers. */
 void rules_put_settings(struct emit *m);
 
@@ -89,7 +89,7 @@ void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word eve
 /* The condition of an UPDATE trigger, which corrections must not fire. */
 void rules_put_uncorrected(struct emit *m, const struct my_table *t);
 /* The statements that write the program's registers to the row. */
-void rules_put_correction(struct program *p);
+void rules_put_correction(struct rule_program *p);
 void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists);
 void rules_drop(struct emit *m, const struct my_table *t);
 /* Checks the rows that ALTER TABLE has copied. `generates`: first computes generated columns. */

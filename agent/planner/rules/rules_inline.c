@@ -7,7 +7,7 @@ void rules_insert(struct emit *m, const struct insert *in, size_t at)
 {
 	const struct my_table *t = in->table;
 	struct slice rows = emit_take(m, at), none = slice_str("");
-	struct program p;
+	struct rule_program p;
 
 	if (!program_init(&p, m, t, none, none, none))
 		return;
@@ -33,7 +33,7 @@ void rules_update(struct emit *m, const struct changed *c)
 	const struct my_table *t = c->table;
 	const char *between = "(";
 	size_t start = m->out->len;
-	struct program p;
+	struct rule_program p;
 
 	if (!program_init(&p, m, t, slice_str(" "), c->scope.name, c->scope.name))
 		return;

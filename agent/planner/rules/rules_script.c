@@ -7,7 +7,8 @@
 
 /* True if the row refers to a parent that is missing. NULL: the key does not change, or a column is
  * left to SQLite. */
-static const struct term *is_orphan(struct program *p, const struct my_foreign *f, bool inserts)
+static const struct term *is_orphan(struct rule_program *p, const struct my_foreign *f,
+				    bool inserts)
 {
 	struct emit *m = p->m;
 	const struct my_table *t = p->row.table;
@@ -37,7 +38,7 @@ static const struct term *is_orphan(struct program *p, const struct my_foreign *
 		    term_name(m, f->table), parent);
 }
 
-static void skip_orphan(struct program *p, bool inserts)
+static void skip_orphan(struct rule_program *p, bool inserts)
 {
 	const struct my_table *t = p->row.table;
 
@@ -56,7 +57,7 @@ static void skip_orphan(struct program *p, bool inserts)
 struct slice rules_script_insert(struct emit *m, const struct insert *in)
 {
 	struct slice none = slice_str("");
-	struct program p;
+	struct rule_program p;
 
 	if (!program_init(&p, m, in->table, none, none, none))
 		return none;
@@ -77,12 +78,12 @@ struct slice rules_script_insert(struct emit *m, const struct insert *in)
 }
 
 /* Reads the row into registers, which the program's OLD and NEW then stand for. */
-static void load(struct program *p, struct slice rowid)
+static void load(struct rule_program *p, struct slice rowid)
 {
 	const struct my_table *t = p->row.table;
 	struct emit *m = p->m;
 	size_t at = m->out->len;
-	struct program old;
+	struct rule_program old;
 
 	if (!program_init(&old, m, t, slice_str(" old"), t->name, t->name))
 		return;
@@ -103,7 +104,7 @@ struct slice rules_script_update(struct emit *m, const struct my_table *t,
 				 const struct slice *values, struct slice rowid)
 {
 	struct slice none = slice_str("");
-	struct program p;
+	struct rule_program p;
 
 	if (!program_init(&p, m, t, slice_str(" "), none, none))
 		return none;

@@ -36,7 +36,7 @@ bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expr
 	struct emit inner = rules_enter(m, &scratch);
 	struct slice none = slice_str("");
 	size_t at = m->out->len;
-	struct program p;
+	struct rule_program p;
 
 	if (program_init(&p, &inner, t, none, none, none)) {
 		rules_expand(&p);
@@ -71,7 +71,7 @@ void rules_put_uncorrected(struct emit *m, const struct my_table *t)
 
 /* Rules see values as they will be stored; the store converts the row itself only afterwards
  * (agent/store/schema/conform.h). */
-static void conform(struct program *p)
+static void conform(struct rule_program *p)
 {
 	const struct my_table *t = p->row.table;
 
@@ -84,7 +84,7 @@ static void conform(struct program *p)
 /* Assigns the columns that have values, and then the generated ones. */
 static void put_update(struct emit *m, const struct my_table *t, const struct slice *values)
 {
-	struct program row;
+	struct rule_program row;
 
 	if (!program_init(&row, m, t, t->name, t->name, t->name))
 		return;
@@ -100,7 +100,7 @@ static void put_update(struct emit *m, const struct my_table *t, const struct sl
 	changed_put(m, &row.row);
 }
 
-void rules_put_correction(struct program *p)
+void rules_put_correction(struct rule_program *p)
 {
 	const struct my_table *t = p->row.table;
 	struct emit *m = p->m;
@@ -125,7 +125,7 @@ static bool has_column(const struct my_table *t, uint32_t flags)
 	return false;
 }
 
-static void put_checks(struct program *p)
+static void put_checks(struct rule_program *p)
 {
 	struct emit *m = p->m;
 	struct my_check c;
@@ -147,7 +147,7 @@ static void put_checks(struct program *p)
 	}
 }
 
-static void put_touches(struct program *p)
+static void put_touches(struct rule_program *p)
 {
 	const struct my_table *t = p->row.table;
 	struct emit *m = p->m;
@@ -167,7 +167,7 @@ static void put_touches(struct program *p)
 	}
 }
 
-static const struct rule {
+static const struct stored_rule {
 	const char *name;
 	enum word time, event;
 	uint32_t columns; /* that it computes; 0: it checks */
@@ -178,19 +178,19 @@ static const struct rule {
 	{"after update", W_AFTER, W_UPDATE, GENERATED | MY_NOW_ON_UPDATE},
 };
 
-static bool may_need(const struct my_table *t, const struct rule *r)
+static bool may_need(const struct my_table *t, const struct stored_rule *r)
 {
 	struct my_check first;
 
 	return r->columns ? has_column(t, r->columns) : rules_next_check(t, &(uint32_t){0}, &first);
 }
 
-static struct slice body_of(struct emit *m, const struct my_table *t, const struct rule *r)
+static struct slice body_of(struct emit *m, const struct my_table *t, const struct stored_rule *r)
 {
 	struct plan scratch;
 	struct emit inner = rules_enter(m, &scratch);
 	size_t at = m->out->len;
-	struct program p;
+	struct rule_program p;
 
 	if (program_init(&p, &inner, t, t->name, slice_str("NEW"), slice_str("OLD"))) {
 		if (r->columns & MY_NOW_ON_UPDATE)
@@ -255,7 +255,7 @@ void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++)
 		check_generated(m, t, &t->columns[i]);
-	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
+	for (const struct stored_rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
 		struct slice body = may_need(t, r) ? body_of(m, t, r) : slice_str("");
 		if (!body.n)
 			continue;
@@ -287,7 +287,7 @@ void rules_drop(struct emit *m, const struct my_table *t)
 	const struct catalog *c = m->c->catalog(
 		m->c->ctx, m->d->database[0] ? m->d->database : m->c->session->database);
 
-	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
+	for (const struct stored_rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
 		struct slice name = define_joined(m, t->name, slice_str(r->name), MARK_RULE);
 		bool users = false; /* a rule without a body has no trigger, so its name is free */
 		for (uint32_t i = 0; c && i < c->triggers_n; i++)
@@ -306,7 +306,7 @@ void rules_drop(struct emit *m, const struct my_table *t)
 void rules_validate(struct emit *m, const struct my_table *t, bool generates)
 {
 	struct my_check c;
-	struct program p;
+	struct rule_program p;
 
 	if (!program_init(&p, m, t, t->name, t->name, t->name))
 		return;

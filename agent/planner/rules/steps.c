@@ -9,14 +9,14 @@
 
 #include <string.h>
 
-static bool read_before(struct program *p, const struct catalog_trigger *stored, enum word event,
-			struct trigger *ret)
+static bool read_before(struct rule_program *p, const struct catalog_trigger *stored,
+			enum word event, struct trigger *ret)
 {
 	return rules_fires(p->m, stored, p->row.table) && trigger_read(p->m, stored, ret) &&
 	       ret->time == W_BEFORE && ret->event == event;
 }
 
-static void generate(struct program *p)
+static void generate(struct rule_program *p)
 {
 	const struct my_table *t = p->row.table;
 
@@ -31,7 +31,7 @@ static void generate(struct program *p)
 
 /* In a script the body is the same SQL as in the stored trigger, with writes that know nothing of
  * the client's statement. */
-static void compile(struct program *p, const struct trigger *trigger)
+static void compile(struct rule_program *p, const struct trigger *trigger)
 {
 	struct emit *m = p->m;
 	struct plan scratch;
@@ -56,7 +56,7 @@ static void compile(struct program *p, const struct trigger *trigger)
 }
 
 /* A trigger that could not be compiled fails only when it fires. Returns false for any other. */
-static bool fail_as_stored(struct program *p, struct slice sql)
+static bool fail_as_stored(struct rule_program *p, struct slice sql)
 {
 	struct slice failure = marks_trigger_failure(sql);
 	size_t at = p->m->out->len;
@@ -69,7 +69,7 @@ static bool fail_as_stored(struct program *p, struct slice sql)
 }
 
 /* Sets the ON UPDATE columns and runs all BEFORE triggers. */
-static void run_triggers(struct program *p, enum word event)
+static void run_triggers(struct rule_program *p, enum word event)
 {
 	const struct catalog *c = p->m->fires;
 	struct trigger trigger;
@@ -87,7 +87,7 @@ static void run_triggers(struct program *p, enum word event)
 	*(event == W_INSERT ? &p->m->planned_insert : &p->m->planned_update) = p->row.table->name;
 }
 
-void steps_check(struct program *p)
+void steps_check(struct rule_program *p)
 {
 	struct emit *m = p->m;
 	struct my_check c;
@@ -107,7 +107,7 @@ void steps_check(struct program *p)
 	}
 }
 
-void steps_put_values(struct program *p)
+void steps_put_values(struct rule_program *p)
 {
 	const char *between = "SELECT ";
 
@@ -120,7 +120,7 @@ void steps_put_values(struct program *p)
 	}
 }
 
-static void wrap(struct program *p, uint32_t column, const char *before, const char *after)
+static void wrap(struct rule_program *p, uint32_t column, const char *before, const char *after)
 {
 	size_t at = p->m->out->len;
 
@@ -141,7 +141,7 @@ static bool is_literal(struct slice sql)
 }
 
 /* A trigger may have left NULL in a column that must not have it. */
-static void require(struct program *p, const bool *columns)
+static void require(struct rule_program *p, const bool *columns)
 {
 	const struct my_table *t = p->row.table;
 
@@ -160,7 +160,7 @@ static void require(struct program *p, const bool *columns)
 }
 
 /* Triggers see NULL for a missing value (trigger_keeps_null), and 0 for a missing number. */
-static void run_insert_triggers(struct program *p, const struct insert *in)
+static void run_insert_triggers(struct rule_program *p, const struct insert *in)
 {
 	uint32_t numbered = in->given ? my_table_numbered(in->table) : UINT32_MAX;
 
@@ -187,7 +187,7 @@ static void mark_names(const struct my_table *t, const struct ast *x, bool *name
 		mark_names(t, x, named);
 }
 
-static void mark_expression(struct program *p, struct slice text, bool *named)
+static void mark_expression(struct rule_program *p, struct slice text, bool *named)
 {
 	unsigned modes = p->m->modes;
 	struct slice sql;
@@ -201,7 +201,7 @@ static void mark_expression(struct program *p, struct slice text, bool *named)
 }
 
 /* The columns that a rule or BEFORE trigger may read or set. NULL: no memory. */
-static bool *named_columns(struct program *p, enum word event)
+static bool *named_columns(struct rule_program *p, enum word event)
 {
 	const struct my_table *t = p->row.table;
 	const struct catalog *c = p->m->fires;
@@ -234,7 +234,7 @@ static bool is_inert(struct slice sql)
 }
 
 /* Gives a column the value from `at` on, in a register only if it needs one. */
-static void assign(struct program *p, uint32_t column, size_t at, bool is_read)
+static void assign(struct rule_program *p, uint32_t column, size_t at, bool is_read)
 {
 	if (p->script || !emit_ok(p->m) || is_read ||
 	    !is_inert(slice_from(buf_slice(p->m->out), at)))
@@ -243,7 +243,7 @@ static void assign(struct program *p, uint32_t column, size_t at, bool is_read)
 		changed_take(p->m, &p->row, column, at);
 }
 
-void steps_take_row(struct program *p, const struct insert *in, const char *form)
+void steps_take_row(struct rule_program *p, const struct insert *in, const char *form)
 {
 	const struct my_table *t = in->table;
 	const bool *named = named_columns(p, W_INSERT);
@@ -268,7 +268,7 @@ void steps_take_row(struct program *p, const struct insert *in, const char *form
 	}
 }
 
-bool steps_insert(struct program *p, const struct insert *in)
+bool steps_insert(struct rule_program *p, const struct insert *in)
 {
 	if (in->runs_triggers)
 		run_insert_triggers(p, in);
@@ -276,7 +276,7 @@ bool steps_insert(struct program *p, const struct insert *in)
 	return in->runs_triggers;
 }
 
-bool steps_update(struct program *p, const struct slice *values, bool nullable)
+bool steps_update(struct rule_program *p, const struct slice *values, bool nullable)
 {
 	const struct my_table *t = p->row.table;
 	bool *sets = emit_memory(p->m, t->columns_n);

@@ -12,7 +12,7 @@
 	"EVENT_SCHEMA ROUTINE_SCHEMA SPECIFIC_SCHEMA SCHEMA_NAME Db"
 #define TABLE_COLUMNS "TABLE_NAME EVENT_OBJECT_TABLE"
 
-struct candidate {
+struct filter_candidate {
 	const struct emit *m;
 	const struct scope_table *scope;
 	const char *columns;	  /* those that would hold the name */
@@ -41,7 +41,7 @@ static const struct ast *unconverted(const struct ast *x)
 	return x;
 }
 
-static bool holds_name(const struct candidate *c, const struct ast *x)
+static bool holds_name(const struct filter_candidate *c, const struct ast *x)
 {
 	const struct ast *table = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
 	bool listed = false;
@@ -109,8 +109,8 @@ static bool may_be_equal(struct slice a, struct slice b)
 	return true;
 }
 
-static bool may_match(const struct candidate *c, const struct ast *column, const struct ast *value,
-		      bool is_pattern)
+static bool may_match(const struct filter_candidate *c, const struct ast *column,
+		      const struct ast *value, bool is_pattern)
 {
 	bool escapes = !(c->m->c->session->variables->modes & MODE_NO_BACKSLASH_ESCAPES);
 	struct slice text;
@@ -126,7 +126,7 @@ static bool may_match(const struct candidate *c, const struct ast *column, const
 }
 
 /* Can a row with the name meet the condition? */
-static bool admits(const struct candidate *c, const struct ast *x)
+static bool admits(const struct filter_candidate *c, const struct ast *x)
 {
 	if (x && x->kind == AST_LIKE) /* the clause of SHOW */
 		return may_be_like(*c->name, x->first->text, true);
@@ -157,9 +157,9 @@ static bool admits(const struct candidate *c, const struct ast *x)
 void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish)
 {
 	wish->scope = r->scope;
-	if (!admits(&(struct candidate){r->m, r->scope, DATABASE_COLUMNS, NULL}, x))
+	if (!admits(&(struct filter_candidate){r->m, r->scope, DATABASE_COLUMNS, NULL}, x))
 		wish->database = x;
-	if (!admits(&(struct candidate){r->m, r->scope, TABLE_COLUMNS, NULL}, x))
+	if (!admits(&(struct filter_candidate){r->m, r->scope, TABLE_COLUMNS, NULL}, x))
 		wish->table = x;
 }
 
@@ -167,13 +167,13 @@ bool schema_admits(const struct schema_rows *r, const char *database)
 {
 	const struct slice name = slice_str(database);
 
-	return admits(&(struct candidate){r->m, r->wish->scope, DATABASE_COLUMNS, &name},
+	return admits(&(struct filter_candidate){r->m, r->wish->scope, DATABASE_COLUMNS, &name},
 		      r->wish->database);
 }
 
 bool schema_admits_name(const struct schema_rows *r, struct slice name)
 {
-	return admits(&(struct candidate){r->m, r->wish->scope, TABLE_COLUMNS, &name},
+	return admits(&(struct filter_candidate){r->m, r->wish->scope, TABLE_COLUMNS, &name},
 		      r->wish->table) &&
 	       (!r->wish->one_table.p || slice_eq_nocase(r->wish->one_table, name));
 }

@@ -73,7 +73,7 @@ void schema_views(struct schema_rows *r, const struct catalog_table *t)
 	schema_word(r, attributes_algorithm(a->algorithm));
 }
 
-struct listed {
+struct listed_object {
 	const struct catalog_trigger *stored;
 	const char *time, *event; /* "" for a trigger in SQLite's dialect */
 	unsigned rank;		  /* of both, in the order of the list */
@@ -83,19 +83,19 @@ struct listed {
 
 /* A dump sets the sql_mode before it creates a trigger, so one in SQLite's dialect gets the mode in
  * which its text is taken as it is. */
-static struct listed listed_of(struct emit *m, const struct catalog *c,
-			       const struct catalog_trigger *stored)
+static struct listed_object listed_of(struct emit *m, const struct catalog *c,
+				      const struct catalog_trigger *stored)
 {
 	const struct attributes *a = &stored->attributes;
-	struct listed l = {.stored = stored,
-			   .time = "",
-			   .event = "",
-			   .statement = stored->sql,
-			   .modes = slice_str("ANSI_QUOTES,NO_BACKSLASH_ESCAPES,SQLITE"),
-			   .client = schema_client_charset(a, stored->sql),
-			   .connection = "utf8mb4_bin",
-			   .database =
-				   collation_of(a->database ? a->database : c->collation)->name};
+	struct listed_object l = {
+		.stored = stored,
+		.time = "",
+		.event = "",
+		.statement = stored->sql,
+		.modes = slice_str("ANSI_QUOTES,NO_BACKSLASH_ESCAPES,SQLITE"),
+		.client = schema_client_charset(a, stored->sql),
+		.connection = "utf8mb4_bin",
+		.database = collation_of(a->database ? a->database : c->collation)->name};
 	time_t created = a->created_s;
 	struct trigger t;
 	char text[40];
@@ -119,14 +119,14 @@ static struct listed listed_of(struct emit *m, const struct catalog *c,
 /* SQLite fires the newest trigger first. */
 static int by_firing(const void *a, const void *b)
 {
-	const struct listed *x = a, *y = b;
+	const struct listed_object *x = a, *y = b;
 
 	if (x->rank != y->rank)
 		return x->rank < y->rank ? -1 : 1;
 	return (x->stored < y->stored) - (x->stored > y->stored);
 }
 
-static void put_trigger(struct schema_rows *r, const struct listed *l, uint32_t order)
+static void put_trigger(struct schema_rows *r, const struct listed_object *l, uint32_t order)
 {
 	schema_row(r);
 	schema_word(r, "def");
@@ -164,7 +164,7 @@ void schema_triggers(struct schema_rows *r, const struct catalog_table *t)
 
 	for (uint32_t i = 0; i < c->triggers_n; i++)
 		n += is_listed(&c->triggers[i], t);
-	struct listed *all = n ? emit_memory(r->m, n * sizeof *all) : NULL;
+	struct listed_object *all = n ? emit_memory(r->m, n * sizeof *all) : NULL;
 	if (!all)
 		return;
 	for (uint32_t i = 0, k = 0; i < c->triggers_n; i++)
@@ -193,7 +193,7 @@ void schema_show_trigger(struct emit *m, const struct ast *name)
 		return;
 	}
 
-	struct listed l = listed_of(m, c, t);
+	struct listed_object l = listed_of(m, c, t);
 	size_t at = m->out->len;
 	if (l.time[0])
 		EMIT(m, "CREATE $sTRIGGER $n $s $s ON $n FOR EACH ROW ",

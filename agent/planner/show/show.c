@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-struct listing {
+struct show_listing {
 	enum word word;
 	const char *source;
 	/* "Name=COLUMN|…". Those that SELECT * lacks are left out, and so is "+Name" without
@@ -23,7 +23,7 @@ struct listing {
 	"character_set_client=CHARACTER_SET_CLIENT|collation_connection=COLLATION_CONNECTION|" \
 	"Database Collation=DATABASE_COLLATION"
 
-static const struct listing listings[] = {
+static const struct show_listing listings[] = {
 	{W_DATABASES, "SCHEMATA", "Database=SCHEMA_NAME", NULL},
 	{W_TABLE, "TABLES",
 	 "Name=TABLE_NAME|Engine=ENGINE|Version=VERSION|Row_format=ROW_FORMAT|Rows=TABLE_ROWS|"
@@ -80,14 +80,14 @@ static const struct listing listings[] = {
 };
 
 /* SHOW FULL COLUMNS */
-static const struct listing full_columns = {
+static const struct show_listing full_columns = {
 	W_COLUMNS, "COLUMNS",
 	"Field=COLUMN_NAME|Type=COLUMN_TYPE|Collation=COLLATION_NAME|Null=IS_NULLABLE|Key="
 	"COLUMN_KEY|Default=COLUMN_DEFAULT|Extra=EXTRA|Privileges=PRIVILEGES|Comment="
 	"COLUMN_COMMENT",
 	NULL};
 
-static const struct listing *listing_of(const struct ast *x)
+static const struct show_listing *listing_of(const struct ast *x)
 {
 	if (x->word == W_COLUMNS && x->flags & AST_F_FULL)
 		return &full_columns;
@@ -161,7 +161,7 @@ static void put_filter(struct emit *m, const struct ast *x, struct slice column,
 	}
 }
 
-static void put_listing(struct emit *m, const struct ast *x, const struct listing *l,
+static void put_listing(struct emit *m, const struct ast *x, const struct show_listing *l,
 			struct schema_wish *wish)
 {
 	struct schema_rows r = {
@@ -216,7 +216,7 @@ static void show_tables(struct emit *m, const struct ast *x)
 	const struct ast *like = ast_find(x, AST_LIKE);
 	struct schema_wish wish = {.one_database = show_database(m, ast_find(x, AST_NAME)),
 				   .table = like};
-	struct listing l = {W_TABLES, "TABLES", NULL, NULL};
+	struct show_listing l = {W_TABLES, "TABLES", NULL, NULL};
 	struct buf columns;
 
 	if (!emit_ok(m))
@@ -293,11 +293,11 @@ static void show_of_table(struct emit *m, const struct ast *x, const struct ast 
 
 void plan_show(struct emit *m, const struct ast *x)
 {
-	static const struct listing globals = {W_VARIABLES, "GLOBAL_VARIABLES",
-					       "Variable_name=VARIABLE_NAME|Value=VARIABLE_VALUE",
-					       NULL};
+	static const struct show_listing globals = {
+		W_VARIABLES, "GLOBAL_VARIABLES", "Variable_name=VARIABLE_NAME|Value=VARIABLE_VALUE",
+		NULL};
 	bool of_all = x->word == W_VARIABLES && x->flags & AST_F_GLOBAL;
-	const struct listing *l = of_all ? &globals : listing_of(x);
+	const struct show_listing *l = of_all ? &globals : listing_of(x);
 	struct schema_wish wish = {0};
 
 	if (x->word == W_CREATE) {

@@ -9,7 +9,7 @@
 
 #define NAME_BYTES_MAX 256
 
-struct table {
+struct rewritten_table {
 	char name[NAME_BYTES_MAX];
 	bool if_not_exists;
 	/* The column that numbers the rows: one with AUTO_INCREMENT, or else an integer that is the
@@ -63,7 +63,7 @@ static bool look_at_key(struct rewrite look, char *ret_name)
 	       lexeme_copy(&name, ret_name, NAME_BYTES_MAX);
 }
 
-static void look_at_column(struct rewrite look, struct table *t, char *primary)
+static void look_at_column(struct rewrite look, struct rewritten_table *t, char *primary)
 {
 	char name[NAME_BYTES_MAX];
 
@@ -85,7 +85,7 @@ static void look_at_column(struct rewrite look, struct table *t, char *primary)
 		memcpy(t->rowid, name, sizeof name);
 }
 
-static void look_ahead(const struct rewrite *r, struct table *t)
+static void look_ahead(const struct rewrite *r, struct rewritten_table *t)
 {
 	char primary[NAME_BYTES_MAX] = "", name[NAME_BYTES_MAX];
 	struct rewrite look;
@@ -111,7 +111,7 @@ static void look_ahead(const struct rewrite *r, struct table *t)
 
 /* --- what follows the table --- */
 
-static void put_joined(struct rewrite *r, const struct table *t, const char *create,
+static void put_joined(struct rewrite *r, const struct rewritten_table *t, const char *create,
 		       const char *name, const char *suffix)
 {
 	struct buf joined;
@@ -141,7 +141,7 @@ static void key_parts(struct rewrite *r)
 		rewrite_skip(r);
 }
 
-static void add_index(struct rewrite *r, const struct table *t)
+static void add_index(struct rewrite *r, const struct rewritten_table *t)
 {
 	bool unique = rewrite_skip_if(r, "UNIQUE");
 	char name[NAME_BYTES_MAX] = "";
@@ -162,7 +162,7 @@ static void add_index(struct rewrite *r, const struct table *t)
 	buf_cut(&r->out, at);
 }
 
-static void add_touch(struct rewrite *r, const struct table *t, const char *column)
+static void add_touch(struct rewrite *r, const struct rewritten_table *t, const char *column)
 {
 	static const char pattern[] =
 		" AFTER UPDATE ON $ WHEN NEW.# IS OLD.# AND NEW.# IS NOT CURRENT_TIMESTAMP "
@@ -221,7 +221,8 @@ static bool skip_now(struct rewrite *r)
 }
 
 /* `t`: NULL for a column that is added. */
-static void attribute(struct rewrite *r, const struct table *t, const char *column, bool is_rowid)
+static void attribute(struct rewrite *r, const struct rewritten_table *t, const char *column,
+		      bool is_rowid)
 {
 	struct lexeme next = rewrite_peek(r, 1), third = rewrite_peek(r, 2);
 
@@ -260,7 +261,7 @@ static void attribute(struct rewrite *r, const struct table *t, const char *colu
 }
 
 /* Is the definition SQLite's own already, which may go on with ON CONFLICT? */
-static bool says_rowid(const struct rewrite *r, const struct table *t)
+static bool says_rowid(const struct rewrite *r, const struct rewritten_table *t)
 {
 	struct rewrite look = *r;
 	bool primary = false, others = !lexeme_is(&r->tok, "INTEGER");
@@ -273,7 +274,7 @@ static bool says_rowid(const struct rewrite *r, const struct table *t)
 	return !others && (primary || !t->auto_increment);
 }
 
-static void column(struct rewrite *r, const struct table *t, bool *said)
+static void column(struct rewrite *r, const struct rewritten_table *t, bool *said)
 {
 	char name[NAME_BYTES_MAX] = "";
 
@@ -327,7 +328,7 @@ static void constraint(struct rewrite *r, bool said)
 	rewrite_until(r, true, NULL);
 }
 
-static void definitions(struct rewrite *r, const struct table *t)
+static void definitions(struct rewrite *r, const struct rewritten_table *t)
 {
 	char name[NAME_BYTES_MAX];
 	bool said = false;
@@ -355,7 +356,7 @@ static void definitions(struct rewrite *r, const struct table *t)
 	}
 }
 
-static void options(struct rewrite *r, const struct table *t)
+static void options(struct rewrite *r, const struct rewritten_table *t)
 {
 	while (!r->failed && lexeme_in(&r->tok, "ENGINE DEFAULT CHARSET CHARACTER COLLATE COMMENT "
 						"ROW_FORMAT AUTO_INCREMENT")) {
@@ -380,7 +381,7 @@ static void options(struct rewrite *r, const struct table *t)
 
 void rewrite_table(struct rewrite *r)
 {
-	struct table t = {.if_not_exists = lexeme_is(&r->tok, "IF")};
+	struct rewritten_table t = {.if_not_exists = lexeme_is(&r->tok, "IF")};
 	struct lexeme next;
 
 	for (int i = 0; i < 3 && t.if_not_exists; i++)

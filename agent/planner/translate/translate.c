@@ -13,7 +13,7 @@
 
 #define CASTS_MAX 100 /* inside of each other; SQLite takes fewer */
 
-struct copy {
+struct translation {
 	struct lexer l;
 	struct lexeme tok, last; /* tok is not taken yet */
 	const struct plan_session *c;
@@ -26,7 +26,7 @@ struct copy {
 	bool tables;	 /* it names one without its database */
 };
 
-static int fail(struct copy *t, int code, const char *what, struct slice near)
+static int fail(struct translation *t, int code, const char *what, struct slice near)
 {
 	if (!t->rc)
 		t->rc = err_set(t->e, code, "%s '%.*s'", what, (int)(near.n < 60 ? near.n : 60),
@@ -35,7 +35,7 @@ static int fail(struct copy *t, int code, const char *what, struct slice near)
 	return t->rc;
 }
 
-static void take(struct copy *t)
+static void take(struct translation *t)
 {
 	if (t->rc)
 		return;
@@ -47,12 +47,12 @@ static void take(struct copy *t)
 		     t->tok.text);
 }
 
-static bool ends(const struct copy *t)
+static bool ends(const struct translation *t)
 {
 	return t->tok.kind == LEXEME_END || (lexeme_is_symbol(&t->tok, ";") && !t->blocks);
 }
 
-static void put(struct copy *t, struct slice s)
+static void put(struct translation *t, struct slice s)
 {
 	struct buf *b = &t->d->sql;
 
@@ -61,7 +61,7 @@ static void put(struct copy *t, struct slice s)
 	buf_append(b, s.p, s.n);
 }
 
-static void put_value(struct copy *t, struct value v)
+static void put_value(struct translation *t, struct value v)
 {
 	char number[48];
 
@@ -86,7 +86,7 @@ static void put_value(struct copy *t, struct value v)
 }
 
 /* A text with escapes, as SQLite writes it. */
-static void put_text(struct copy *t)
+static void put_text(struct translation *t)
 {
 	struct buf value;
 
@@ -97,7 +97,7 @@ static void put_text(struct copy *t)
 }
 
 /* "a" is a text for MySQL and a name for SQLite: a text where it is inserted, or compared with. */
-static bool means_text(const struct copy *t)
+static bool means_text(const struct translation *t)
 {
 	struct lexeme next = lexer_peek(&t->l);
 
@@ -109,7 +109,7 @@ static bool means_text(const struct copy *t)
 	       (t->last.kind == LEXEME_SYMBOL && strchr("=<>", t->last.text.p[t->last.text.n - 1]));
 }
 
-static void put_variable(struct copy *t)
+static void put_variable(struct translation *t)
 {
 	struct value v;
 
@@ -122,7 +122,7 @@ static void put_variable(struct copy *t)
 
 /* --- functions --- */
 
-static bool session_value(const struct copy *t, struct value *ret)
+static bool session_value(const struct translation *t, struct value *ret)
 {
 	const struct plan_session *c = t->c;
 
@@ -145,10 +145,10 @@ static bool session_value(const struct copy *t, struct value *ret)
 	return true;
 }
 
-static void put_one(struct copy *t);
+static void put_one(struct translation *t);
 
 /* Takes a type and tells its digits behind the point: the 2 of DECIMAL(5, 2). */
-static struct slice take_type(struct copy *t)
+static struct slice take_type(struct translation *t)
 {
 	struct slice scale = slice_str("0");
 	bool open = false;
@@ -162,7 +162,7 @@ static struct slice take_type(struct copy *t)
 }
 
 /* Puts a function in the place of the word CAST that was written at `at`. */
-static void cast_becomes(struct copy *t, size_t at, const char *function)
+static void cast_becomes(struct translation *t, size_t at, const char *function)
 {
 	struct buf *b = &t->d->sql;
 	size_t n = strlen(function), was = strlen("CAST");
@@ -176,7 +176,7 @@ static void cast_becomes(struct copy *t, size_t at, const char *function)
 
 /* SQLite takes every name as a type, and would make a number of all that is cast to one of these.
  * Call at the AS. */
-static void put_cast_type(struct copy *t, size_t at)
+static void put_cast_type(struct translation *t, size_t at)
 {
 	static const char *const functions[] = {"date", "time", "datetime", "json"};
 	struct lexeme type = lexer_peek(&t->l);
@@ -201,7 +201,7 @@ static void put_cast_type(struct copy *t, size_t at)
 }
 
 /* All of it but its last token, which is put and not taken. */
-static void put_cast(struct copy *t)
+static void put_cast(struct translation *t)
 {
 	unsigned depth = 0;
 
@@ -226,7 +226,7 @@ static void put_cast(struct copy *t)
 }
 
 /* A call that SQLite cannot have under this name; false: it is none. */
-static bool put_call(struct copy *t)
+static bool put_call(struct translation *t)
 {
 	static const char *const names[][2] = {
 		{"IF", "iif"},
@@ -266,7 +266,7 @@ static bool put_call(struct copy *t)
 /* --- names --- */
 
 /* shop.t runs in the database shop; the node removes the qualifier (agent/sql/names.h). */
-static void choose_database(struct copy *t)
+static void choose_database(struct translation *t)
 {
 	struct slice sql = buf_slice(&t->d->sql);
 	const char *own = t->c->database, *named = t->d->database;
@@ -283,7 +283,7 @@ static void choose_database(struct copy *t)
 }
 
 /* After a word that a table's name follows. */
-static void put_table(struct copy *t)
+static void put_table(struct translation *t)
 {
 	struct lexeme next = lexer_peek(&t->l);
 	bool own = t->tok.text.n > 7 && strncasecmp((const char *)t->tok.text.p, "sqlite_", 7) == 0;
@@ -294,7 +294,7 @@ static void put_table(struct copy *t)
 	t->tables |= !own && !lexeme_is_symbol(&next, ".");
 }
 
-static void put_one(struct copy *t)
+static void put_one(struct translation *t)
 {
 	char number[16];
 
@@ -331,7 +331,7 @@ static void put_one(struct copy *t)
 
 /* --- statements --- */
 
-static bool take_transaction(struct copy *t)
+static bool take_transaction(struct translation *t)
 {
 	bool begin = lexeme_is(&t->tok, "BEGIN"), back = lexeme_is(&t->tok, "ROLLBACK");
 
@@ -346,7 +346,7 @@ static bool take_transaction(struct copy *t)
 }
 
 /* RETRY CONFLICT … SET has MySQL's strings, and the session's time zone. */
-static void copy_retry(struct copy *t)
+static void copy_retry(struct translation *t)
 {
 	struct slice zone = t->c->variables->zone;
 
@@ -361,10 +361,10 @@ static void copy_retry(struct copy *t)
 }
 
 /* Statements about users, rights and the cluster are the same in all protocols. */
-static bool take_command(struct copy *t)
+static bool take_command(struct translation *t)
 {
 	const uint8_t *from = t->tok.text.p, *to = from;
-	struct copy at = *t;
+	struct translation at = *t;
 	struct command c;
 
 	if (!lexeme_in(&t->tok,
@@ -399,7 +399,7 @@ static bool take_command(struct copy *t)
 }
 
 /* What MySQL has, and SQLite would not even name. */
-static bool refuses(struct copy *t, const struct lexeme *second)
+static bool refuses(struct translation *t, const struct lexeme *second)
 {
 	static const char kinds[] = "TEMP TEMPORARY USER ROLE SERVER "
 				    "SEQUENCE PACKAGE TABLESPACE AGGREGATE DEFINER LOGFILE";
@@ -416,7 +416,7 @@ static bool refuses(struct copy *t, const struct lexeme *second)
 }
 
 /* CREATE TABLE … WITH (TYPE = 'USER') is drover's own statement (agent/sql/names.h). */
-static bool at_table_type(const struct copy *t)
+static bool at_table_type(const struct translation *t)
 {
 	if (!lexeme_is(&t->last, "WITH") || !lexeme_is_symbol(&t->tok, "("))
 		return false;
@@ -424,7 +424,7 @@ static bool at_table_type(const struct copy *t)
 	return lexeme_is(&next, "TYPE");
 }
 
-static void copy_statement(struct copy *t)
+static void copy_statement(struct translation *t)
 {
 	struct lexeme second = lexer_peek(&t->l);
 	bool creates = lexeme_is(&t->tok, "CREATE"),
@@ -449,7 +449,7 @@ static void copy_statement(struct copy *t)
 
 int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c, struct err *e)
 {
-	struct copy t = {.l = *l, .c = c, .d = d, .e = e};
+	struct translation t = {.l = *l, .c = c, .d = d, .e = e};
 
 	plan_clear(d);
 	t.l.plain_backslash = c->variables->modes & MODE_NO_BACKSLASH_ESCAPES;

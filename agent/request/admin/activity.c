@@ -14,7 +14,7 @@
 
 /* --- this node's report --- */
 
-struct report {
+struct activity_report {
 	struct executor_inspection executors; /* must be first */
 	struct service *service;
 	struct rpc_call *call;
@@ -39,7 +39,7 @@ static void finish_row(struct service *svc, json_t *row)
 	}
 }
 
-static char *report_text(const struct report *r)
+static char *report_text(const struct activity_report *r)
 {
 	const struct executor_inspection *executors = &r->executors;
 	struct service *svc = r->service;
@@ -59,7 +59,7 @@ static char *report_text(const struct report *r)
 /* Visits the groups that this node leads, one after the other, and then replies. */
 static void inspect_next(struct executor_inspection *executors)
 {
-	struct report *r = (struct report *)executors;
+	struct activity_report *r = (struct activity_report *)executors;
 	struct service *svc = r->service;
 	struct core_view v = {.role = RAFT_FOLLOWER};
 
@@ -90,12 +90,12 @@ void activity_call(struct service *svc, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_INVALID, slice_str("malformed request"));
 		return;
 	}
-	struct report *r = malloc(sizeof *r);
+	struct activity_report *r = malloc(sizeof *r);
 	if (!r) {
 		rpc_reply(take_call, ERR_NOMEM, slice_str("no memory for the request"));
 		return;
 	}
-	*r = (struct report){
+	*r = (struct activity_report){
 		.executors = {.kill = kill, .rows = json_array(), .done = inspect_next},
 		.service = svc,
 		.call = take_call,
@@ -112,7 +112,7 @@ struct gathering {
 	pthread_mutex_t lock; /* guards job->own */
 	struct job *job;
 	atomic_size_t pending;
-	struct asked {
+	struct activity_call {
 		struct gathering *all;
 		char name[LINK_NAME_MAX];
 	} asked[];
@@ -134,7 +134,7 @@ static void release(struct gathering *g)
 
 static void on_report(void *ctx, int status, struct slice body)
 {
-	const struct asked *a = ctx;
+	const struct activity_call *a = ctx;
 	struct gathering *g = a->all;
 
 	pthread_mutex_lock(&g->lock);
@@ -174,7 +174,7 @@ void activity_gather(struct job *take_job, uint64_t kill, struct session_target 
 		wire_bytes(&body, target.user);
 	}
 	for (size_t i = 0; i < n && svc->neighbours; i++) {
-		struct asked *a = &g->asked[i];
+		struct activity_call *a = &g->asked[i];
 		if (rows[i].role == MEMBER_REMOVED)
 			continue;
 		a->all = g;

@@ -20,7 +20,7 @@
 #define REMOVE_ALL "DELETE FROM grants WHERE user = ?1"
 
 /* What an account has in the place that a statement names. */
-struct held {
+struct held_privileges {
 	enum link_role role; /* for all namespaces */
 	uint32_t set;	     /* the row of `grants` */
 	bool has_password, has_key;
@@ -31,14 +31,15 @@ static bool is_global(const struct command *c)
 	return strcmp(c->place, USERS_EVERYWHERE) == 0;
 }
 
-static bool find(struct users *u, const char *account, const char *place, struct held *ret)
+static bool find(struct users *u, const char *account, const char *place,
+		 struct held_privileges *ret)
 {
 	struct conf_user keyed = {0};
 	struct login login;
 
-	*ret = (struct held){.has_password = users_login(u, slice_str(account), &login),
-			     .has_key = users_find(u, account, &keyed),
-			     .set = users_granted(u, account, place)};
+	*ret = (struct held_privileges){.has_password = users_login(u, slice_str(account), &login),
+					.has_key = users_find(u, account, &keyed),
+					.set = users_granted(u, account, place)};
 	ret->role = ret->has_password ? login.role : keyed.role;
 	return ret->has_password || ret->has_key;
 }
@@ -64,7 +65,7 @@ static uint32_t changed_set(const struct command *c, uint32_t set)
 }
 
 /* For all namespaces, as much as possible is kept in the account's role. */
-static struct held changed(const struct command *c, struct held h)
+static struct held_privileges changed(const struct command *c, struct held_privileges h)
 {
 	if (!is_global(c)) {
 		h.set = changed_set(c, h.set);
@@ -101,7 +102,7 @@ int grants_as_roles(const struct job *job)
 {
 	const struct command *c = job->command;
 	enum link_role role;
-	struct held h;
+	struct held_privileges h;
 
 	if (strchr(c->user, '@'))
 		return ERR_UNSUPPORTED;
@@ -117,8 +118,8 @@ int grants_as_roles(const struct job *job)
 		       : ERR_UNSUPPORTED;
 }
 
-static int check(const struct job *job, const struct held *old, const struct held *next,
-		 struct err *e)
+static int check(const struct job *job, const struct held_privileges *old,
+		 const struct held_privileges *next, struct err *e)
 {
 	const struct command *c = job->command;
 	bool revokes = c->verb == COMMAND_REVOKE && c->has_privileges;
@@ -149,7 +150,8 @@ static int check(const struct job *job, const struct held *old, const struct hel
 	return 0;
 }
 
-static void add(struct job *job, const char *sql, const struct command *c, const struct held *h)
+static void add(struct job *job, const char *sql, const struct command *c,
+		const struct held_privileges *h)
 {
 	char stored[PRIVILEGES_STORED_MAX];
 	const char *role = roles_name(h->role);
@@ -165,7 +167,7 @@ static void add(struct job *job, const char *sql, const struct command *c, const
 int grants_write(struct job *job, struct err *e)
 {
 	struct command c = *job->command;
-	struct held old;
+	struct held_privileges old;
 
 	find(job->service->users, c.user, c.place, &old);
 	/* grants_as_roles() has accepted the statement. */
@@ -173,7 +175,7 @@ int grants_write(struct job *job, struct err *e)
 		rounded(&c, 0, &c.role);
 		c.has_privileges = false;
 	}
-	struct held next = changed(&c, old);
+	struct held_privileges next = changed(&c, old);
 	int rc = check(job, &old, &next, e);
 	if (rc)
 		return rc;
@@ -185,14 +187,14 @@ int grants_write(struct job *job, struct err *e)
 
 /* --- SHOW GRANTS --- */
 
-struct listing {
+struct grant_listing {
 	const char *account;
 	struct buf *results;
 	struct buf line;
 	uint64_t rows_n;
 };
 
-static void put_grant(struct listing *l, const char *place, uint32_t set)
+static void put_grant(struct grant_listing *l, const char *place, uint32_t set)
 {
 	buf_clear(&l->line);
 	buf_printf(&l->line, "GRANT ");
@@ -208,12 +210,12 @@ static void put_grant(struct listing *l, const char *place, uint32_t set)
 int grants_show(struct job *job, struct err *e)
 {
 	const char *named = job->command->user;
-	struct listing l = {.account = named[0] ? named : job_account(job),
-			    .results = &job->request.results};
+	struct grant_listing l = {.account = named[0] ? named : job_account(job),
+				  .results = &job->request.results};
 	struct users *u = job->service->users;
 	struct slice name = account_name(l.account);
 	struct sql_rows_writer w;
-	struct held h;
+	struct held_privileges h;
 
 	if (!find(u, l.account, USERS_EVERYWHERE, &h) && named[0])
 		return err_because(e, ERR_NOT_FOUND, REASON_NO_GRANT, NULL,

@@ -9,13 +9,13 @@
 #define OURS LOCKS " AND substr(value, 1, 16) = ?1 AND "
 #define PARAMS_MAX 3
 
-struct part {
+struct lock_rows_query {
 	const char *sql;
 	uint32_t params_n;
 };
 
 /* Counting is cheap: a cluster has at most 4096 locks. */
-static const struct part parts[][2] = {
+static const struct lock_rows_query parts[][2] = {
 	[LOCK_TAKE] = {{"INSERT INTO secrets(name, value) SELECT " NAME ", ?2 WHERE (SELECT "
 			"count(*) FROM secrets WHERE " LOCKS
 			") < 4096 ON CONFLICT(name) DO UPDATE SET value = "
@@ -41,7 +41,7 @@ static const struct part parts[][2] = {
 
 static int take_values(const struct job *job, struct value *ret_values, struct err *e)
 {
-	const struct part *part = parts[job->command->lock];
+	const struct lock_rows_query *part = parts[job->command->lock];
 	struct sql_statement s = sql_first_statement(&job->sql);
 
 	if (s.params_n != part[0].params_n)
@@ -58,7 +58,7 @@ static int take_values(const struct job *job, struct value *ret_values, struct e
 void lock_rows_work(struct job *take_job)
 {
 	struct job *job = take_job;
-	const struct part *part = parts[job->command->lock];
+	const struct lock_rows_query *part = parts[job->command->lock];
 	struct value values[PARAMS_MAX];
 	struct core_view v;
 	struct err e;

@@ -206,14 +206,14 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 	}
 }
 
-struct known {
+struct namespace_lookup {
 	struct namespace_list *namespace_list;
 	bool missing; /* a name is not known here */
 };
 
 static bool is_namespace(void *ctx, struct slice name)
 {
-	struct known *k = ctx;
+	struct namespace_lookup *k = ctx;
 	struct namespace_list_row row;
 	bool known = namespace_list_find(k->namespace_list, name, &row);
 
@@ -263,7 +263,7 @@ static int check_hidden(struct job *job, struct slice sql, bool *ret_any, struct
 
 int namespaces_resolve(struct job *job, struct err *e)
 {
-	struct known known = {.namespace_list = job->service->namespace_list};
+	struct namespace_lookup known = {.namespace_list = job->service->namespace_list};
 	struct slice home = job->sql.namespace.n ? job->sql.namespace : slice_str("main");
 	bool any = false, writes_home = false;
 	char namespace[SQL_NAMESPACE_MAX] = "";

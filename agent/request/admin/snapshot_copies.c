@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 /* An RPC_SNAPSHOT; it is answered when the slowest group is done. */
-struct gather {
+struct snapshot_gather {
 	struct job *job;
 	pthread_mutex_t lock;
 	unsigned left;
@@ -15,7 +15,7 @@ struct gather {
 	struct err why; /* of the first failure */
 };
 
-static void gather_end(struct gather *g)
+static void gather_end(struct snapshot_gather *g)
 {
 	char *text = g->why.code == 0 ? json_dumps(g->list, JSON_COMPACT) : NULL;
 
@@ -35,7 +35,7 @@ static void gather_end(struct gather *g)
 	free(g);
 }
 
-static void gather_one_less(struct gather *g)
+static void gather_one_less(struct snapshot_gather *g)
 {
 	pthread_mutex_lock(&g->lock);
 	bool last = --g->left == 0;
@@ -46,7 +46,7 @@ static void gather_one_less(struct gather *g)
 
 static void made(void *ctx, const struct snapshot_made *m, const struct err *e)
 {
-	struct gather *g = ctx;
+	struct snapshot_gather *g = ctx;
 	char name[32];
 
 	if (m)
@@ -69,7 +69,7 @@ static void made(void *ctx, const struct snapshot_made *m, const struct err *e)
 void snapshot_copies_make(struct job *take_job)
 {
 	struct service *svc = take_job->service;
-	struct gather *g = calloc(1, sizeof *g);
+	struct snapshot_gather *g = calloc(1, sizeof *g);
 	struct rd r = rd_of(take_job->call && !take_job->command ? rpc_call_body(take_job->call)
 								 : slice_str(""));
 	uint32_t first = 0, n = svc->groups_n;

@@ -106,20 +106,20 @@ void variable_rows_describe(const struct job *job, struct buf *text)
 
 /* --- AWAIT --- */
 
-struct asked {
-	struct waiting *all;
+struct variable_call {
+	struct variable_job *all;
 	char name[LINK_NAME_MAX];
 	struct err failure; /* code 0: it has confirmed */
 };
 
-struct waiting {
+struct variable_job {
 	struct job *job;
 	atomic_size_t pending;
 	size_t n;
-	struct asked asked[];
+	struct variable_call asked[];
 };
 
-static void release(struct waiting *w)
+static void release(struct variable_job *w)
 {
 	if (atomic_fetch_sub(&w->pending, 1) > 1)
 		return;
@@ -130,7 +130,7 @@ static void release(struct waiting *w)
 	sql_rows_begin(&rows, b, 2);
 	sql_rows_column(&rows, "node", "TEXT");
 	sql_rows_column(&rows, "error", "TEXT");
-	for (const struct asked *a = w->asked; a < w->asked + w->n; a++) {
+	for (const struct variable_call *a = w->asked; a < w->asked + w->n; a++) {
 		if (!a->failure.code)
 			continue;
 		struct value name = value_text(slice_str(a->name)),
@@ -147,7 +147,7 @@ static void release(struct waiting *w)
 
 static void on_response(void *ctx, int status, struct slice body)
 {
-	struct asked *a = ctx;
+	struct variable_call *a = ctx;
 	struct sql_answer answer = sql_answer_of(status, body);
 
 	sql_answer_error(&answer, &a->failure);
@@ -158,7 +158,7 @@ static void ask_members(struct job *job)
 {
 	struct service *svc = job->service;
 	struct member_row *rows = NULL;
-	struct waiting *w = NULL;
+	struct variable_job *w = NULL;
 	struct err e;
 	size_t n;
 
@@ -173,7 +173,7 @@ static void ask_members(struct job *job)
 	for (size_t i = 0; i < n && svc->neighbours; i++) {
 		if (rows[i].role == MEMBER_REMOVED)
 			continue;
-		struct asked *a = &w->asked[w->n++];
+		struct variable_call *a = &w->asked[w->n++];
 		a->all = w;
 		snprintf(a->name, sizeof a->name, "%s", rows[i].name);
 		w->pending++;

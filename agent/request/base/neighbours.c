@@ -17,7 +17,7 @@
 #define FRESH_MS 8000	/* how long an answer is used */
 #define UNUSED_MS 60000 /* then an on-demand connection is closed */
 
-struct slot {
+struct neighbour_slot {
 	struct neighbours *all;
 	struct rpc_conn *conn; /* changed by the thread that asks, under conns_lock */
 	char address[CONF_ADDRESS_MAX];
@@ -39,8 +39,8 @@ struct neighbours {
 	struct service *service;
 	uint64_t asked_ms;
 	pthread_mutex_t lock, conns_lock;
-	struct slot slots[NEIGHBOURS_MAX]; /* id 0: unused */
-	struct on_demand *on_demand;	   /* guarded by conns_lock */
+	struct neighbour_slot slots[NEIGHBOURS_MAX]; /* id 0: unused */
+	struct on_demand *on_demand;		     /* guarded by conns_lock */
 };
 
 int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e)
@@ -137,7 +137,7 @@ static void report_recovery(struct service *svc, uint32_t by, uint64_t incarnati
 
 static void on_answer(void *ctx, int status, struct slice body)
 {
-	struct slot *s = ctx;
+	struct neighbour_slot *s = ctx;
 	uint64_t took_us = clock_mono_us() - s->asked_us;
 	uint64_t wall_us = s->asked_wall_us + took_us / 2;
 	json_t *said = status == 0 ? json_loadb((const char *)body.p, body.n, 0, NULL) : NULL;
@@ -171,9 +171,9 @@ static void on_answer(void *ctx, int status, struct slice body)
 }
 
 /* The node's slot, or a free one; NULL: there are too many nodes. */
-static struct slot *slot_of(struct neighbours *nb, uint32_t id)
+static struct neighbour_slot *slot_of(struct neighbours *nb, uint32_t id)
 {
-	struct slot *free_one = NULL;
+	struct neighbour_slot *free_one = NULL;
 
 	for (size_t i = 0; i < NEIGHBOURS_MAX; i++) {
 		if (nb->slots[i].said.id == id)
@@ -184,7 +184,7 @@ static struct slot *slot_of(struct neighbours *nb, uint32_t id)
 	return free_one;
 }
 
-static void set_conn(struct slot *s, struct rpc_conn *take_conn)
+static void set_conn(struct neighbour_slot *s, struct rpc_conn *take_conn)
 {
 	struct rpc_conn *old = s->conn;
 
@@ -195,7 +195,7 @@ static void set_conn(struct slot *s, struct rpc_conn *take_conn)
 		rpc_conn_free(old);
 }
 
-static void hang_up(struct slot *s)
+static void hang_up(struct neighbour_slot *s)
 {
 	set_conn(s, NULL);
 	pthread_mutex_lock(&s->all->lock);
@@ -207,7 +207,7 @@ static void hang_up(struct slot *s)
 static void ask(struct neighbours *nb, const struct member_row *row)
 {
 	struct link_identity expect = {.kind = LINK_NODE, .node_id = row->id};
-	struct slot *s = slot_of(nb, row->id);
+	struct neighbour_slot *s = slot_of(nb, row->id);
 	struct err e;
 
 	if (!s)
@@ -297,7 +297,8 @@ void neighbours_ask(struct neighbours *nb)
 	close_one_unused(nb, now_ms);
 	for (size_t i = 0; i < rows_n; i++) {
 		bool leads = rows[i].role == MEMBER_VOTER || rows[i].role == MEMBER_LEARNER;
-		struct slot *s = rows[i].id == svc->conf->id ? NULL : slot_of(nb, rows[i].id);
+		struct neighbour_slot *s =
+			rows[i].id == svc->conf->id ? NULL : slot_of(nb, rows[i].id);
 		if (s && leads)
 			ask(nb, &rows[i]);
 		else if (s && s->said.id)
@@ -333,7 +334,7 @@ size_t neighbours_list(struct neighbours *nb, struct neighbour *ret_list)
 		return 0;
 	pthread_mutex_lock(&nb->lock);
 	for (size_t i = 0; i < NEIGHBOURS_MAX; i++) {
-		const struct slot *s = &nb->slots[i];
+		const struct neighbour_slot *s = &nb->slots[i];
 		if (s->said.id && s->told_ms && now_ms < s->told_ms + FRESH_MS)
 			ret_list[n++] = s->said;
 	}

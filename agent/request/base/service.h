@@ -19,9 +19,9 @@
 
 #define SERVICE_REJOINING "this node is rejoining the cluster"
 
-struct pool;
+struct read_pool;
 struct sessions;
-struct forward;
+struct forwarder;
 struct neighbours;
 struct offline;
 
@@ -127,10 +127,10 @@ struct service {
 	struct problems *problems;
 	struct log_tail *log_tail;
 
-	struct pool *pool;
+	struct read_pool *pool;
 	struct sessions *sessions;     /* of HTTP and MySQL */
 	struct neighbours *neighbours; /* NULL: other members are not asked */
-	struct forward *forward;
+	struct forwarder *forward;
 	struct offline *offline;
 	struct directories *directories;
 	struct statement_stats *statements;

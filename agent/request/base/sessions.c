@@ -14,9 +14,9 @@
 
 #define NOBODYS UINT64_MAX /* the stamp of a user who does not exist */
 
-struct session {
+struct listed_session {
 	struct sessions *list;
-	struct session *next, *previous;
+	struct listed_session *next, *previous;
 	uint64_t id, since_ms, statements;
 	const char *protocol;
 	char host[64];
@@ -41,7 +41,7 @@ struct session {
 struct sessions {
 	pthread_mutex_t lock; /* guards the list; held while `kill` is called */
 	uint64_t ids;
-	struct session *first;
+	struct listed_session *first;
 };
 
 struct sessions *sessions_list_new(void)
@@ -53,10 +53,10 @@ struct sessions *sessions_list_new(void)
 	return s;
 }
 
-struct session *session_open(struct sessions *list, const char *protocol, const char *host,
-			     void (*kill)(void *ctx), void *ctx)
+struct listed_session *session_open(struct sessions *list, const char *protocol, const char *host,
+				    void (*kill)(void *ctx), void *ctx)
 {
-	struct session *s = calloc(1, sizeof *s);
+	struct listed_session *s = calloc(1, sizeof *s);
 
 	if (!s)
 		return NULL;
@@ -77,7 +77,7 @@ struct session *session_open(struct sessions *list, const char *protocol, const 
 	return s;
 }
 
-void session_claim(struct session *s, struct users *users, const char *user)
+void session_claim(struct listed_session *s, struct users *users, const char *user)
 {
 	if (!s)
 		return;
@@ -91,7 +91,7 @@ void session_claim(struct session *s, struct users *users, const char *user)
 	pthread_mutex_unlock(&s->lock);
 }
 
-void session_claim_key(struct session *s, const struct conf_user *user)
+void session_claim_key(struct listed_session *s, const struct conf_user *user)
 {
 	if (!s)
 		return;
@@ -102,7 +102,7 @@ void session_claim_key(struct session *s, const struct conf_user *user)
 }
 
 /* The caller holds the lock. */
-static bool is_outdated(const struct session *s, struct users *users)
+static bool is_outdated(const struct listed_session *s, struct users *users)
 {
 	struct conf_user now;
 
@@ -112,7 +112,7 @@ static bool is_outdated(const struct session *s, struct users *users)
 	return s->admitted && s->stamp && users_stamp(users, s->user) != s->stamp;
 }
 
-bool session_admit(struct session *s, struct users *users)
+bool session_admit(struct listed_session *s, struct users *users)
 {
 	if (!s)
 		return true;
@@ -126,7 +126,7 @@ bool session_admit(struct session *s, struct users *users)
 	return admitted;
 }
 
-void session_leave(struct session *s)
+void session_leave(struct listed_session *s)
 {
 	if (!s)
 		return;
@@ -135,7 +135,7 @@ void session_leave(struct session *s)
 	pthread_mutex_unlock(&s->lock);
 }
 
-void session_identify(struct session *s, uint64_t client, uint32_t connection,
+void session_identify(struct listed_session *s, uint64_t client, uint32_t connection,
 		      const atomic_bool *in_transaction)
 {
 	if (!s)
@@ -147,7 +147,7 @@ void session_identify(struct session *s, uint64_t client, uint32_t connection,
 	pthread_mutex_unlock(&s->lock);
 }
 
-void session_set_proxied(struct session *s, atomic_bool *stop)
+void session_set_proxied(struct listed_session *s, atomic_bool *stop)
 {
 	if (!s)
 		return;
@@ -156,7 +156,7 @@ void session_set_proxied(struct session *s, atomic_bool *stop)
 	pthread_mutex_unlock(&s->lock);
 }
 
-void session_begin_transaction(struct session *s, enum isolation level, bool read_only)
+void session_begin_transaction(struct listed_session *s, enum isolation level, bool read_only)
 {
 	if (!s)
 		return;
@@ -167,7 +167,7 @@ void session_begin_transaction(struct session *s, enum isolation level, bool rea
 	pthread_mutex_unlock(&s->lock);
 }
 
-void session_begin(struct session *s, struct slice statement)
+void session_begin(struct listed_session *s, struct slice statement)
 {
 	if (!s)
 		return;
@@ -180,7 +180,7 @@ void session_begin(struct session *s, struct slice statement)
 	pthread_mutex_unlock(&s->lock);
 }
 
-bool session_runs(struct session *s)
+bool session_runs(struct listed_session *s)
 {
 	if (!s)
 		return false;
@@ -190,7 +190,7 @@ bool session_runs(struct session *s)
 	return runs;
 }
 
-void session_end(struct session *s)
+void session_end(struct listed_session *s)
 {
 	if (!s)
 		return;
@@ -199,7 +199,7 @@ void session_end(struct session *s)
 	pthread_mutex_unlock(&s->lock);
 }
 
-void session_close(struct session *s)
+void session_close(struct listed_session *s)
 {
 	if (!s)
 		return;
@@ -220,7 +220,7 @@ unsigned sessions_running(struct sessions *list, const char *protocol)
 	unsigned n = 0;
 
 	pthread_mutex_lock(&list->lock);
-	for (struct session *s = list->first; s; s = s->next)
+	for (struct listed_session *s = list->first; s; s = s->next)
 		n += strcmp(s->protocol, protocol) == 0 && session_runs(s);
 	pthread_mutex_unlock(&list->lock);
 	return n;
@@ -229,7 +229,7 @@ unsigned sessions_running(struct sessions *list, const char *protocol)
 bool sessions_kill(struct sessions *list, uint64_t id)
 {
 	pthread_mutex_lock(&list->lock);
-	struct session *s = list->first;
+	struct listed_session *s = list->first;
 	while (s && s->id != id)
 		s = s->next;
 	if (s)
@@ -238,7 +238,7 @@ bool sessions_kill(struct sessions *list, uint64_t id)
 	return s != NULL;
 }
 
-static bool is_in_transaction(const struct session *s)
+static bool is_in_transaction(const struct listed_session *s)
 {
 	return s->in_transaction && atomic_load(s->in_transaction);
 }
@@ -248,7 +248,7 @@ bool sessions_kill_transaction(struct sessions *list, json_int_t id)
 	bool found = false;
 
 	pthread_mutex_lock(&list->lock);
-	for (struct session *s = list->first; s && !found; s = s->next) {
+	for (struct listed_session *s = list->first; s && !found; s = s->next) {
 		pthread_mutex_lock(&s->lock);
 		found = (is_in_transaction(s) || s->statement_since_ms) &&
 			inspect_id(s->client) == id;
@@ -265,7 +265,8 @@ bool sessions_kill_proxied(struct sessions *list, struct session_target target, 
 	bool killed = false;
 
 	pthread_mutex_lock(&list->lock);
-	for (struct session *s = list->first; s && target.connection && !killed; s = s->next) {
+	for (struct listed_session *s = list->first; s && target.connection && !killed;
+	     s = s->next) {
 		pthread_mutex_lock(&s->lock);
 		if (s->stop && s->connection == target.connection) {
 			killed = !target.user.n ||
@@ -285,7 +286,7 @@ bool sessions_kill_proxied(struct sessions *list, struct session_target target, 
 void sessions_judge(struct sessions *list, struct users *users)
 {
 	pthread_mutex_lock(&list->lock);
-	for (struct session *s = list->first; s; s = s->next) {
+	for (struct listed_session *s = list->first; s; s = s->next) {
 		pthread_mutex_lock(&s->lock);
 		bool out = is_outdated(s, users);
 		s->admitted = s->admitted && !out;
@@ -324,7 +325,7 @@ size_t session_shown(const char *text, size_t n)
 	return n;
 }
 
-void session_statement(struct session *s, char *ret_text)
+void session_statement(struct listed_session *s, char *ret_text)
 {
 	*ret_text = 0;
 	if (!s)
@@ -337,7 +338,7 @@ void session_statement(struct session *s, char *ret_text)
 }
 
 /* Cut at a character boundary, since JSON needs valid UTF-8. */
-static json_t *statement_json(const struct session *s)
+static json_t *statement_json(const struct listed_session *s)
 {
 	size_t n = without_password(s->statement, s->statement_n);
 	json_t *text = json_stringn(s->statement, n);
@@ -347,7 +348,7 @@ static json_t *statement_json(const struct session *s)
 	return text ? text : json_string("(not UTF-8)");
 }
 
-static json_t *session_json(struct session *s)
+static json_t *session_json(struct listed_session *s)
 {
 	pthread_mutex_lock(&s->lock);
 	uint64_t now_ms = clock_mono_ms(); /* later than all that it is compared with */
@@ -368,14 +369,14 @@ json_t *sessions_json(struct sessions *list)
 	json_t *rows = json_array();
 
 	pthread_mutex_lock(&list->lock);
-	for (struct session *s = list->first; s; s = s->next)
+	for (struct listed_session *s = list->first; s; s = s->next)
 		json_array_append_new(rows, session_json(s));
 	pthread_mutex_unlock(&list->lock);
 	return rows;
 }
 
 /* The caller holds the lock. NULL: it is not active. */
-static json_t *active_json(const struct session *s)
+static json_t *active_json(const struct listed_session *s)
 {
 	static const char *const levels[] = {[ISOLATION_READ_COMMITTED] = "READ COMMITTED",
 					     [ISOLATION_REPEATABLE_READ] = "REPEATABLE READ",
@@ -400,7 +401,7 @@ json_t *sessions_active_json(struct sessions *list)
 	json_t *rows = json_array();
 
 	pthread_mutex_lock(&list->lock);
-	for (struct session *s = list->first; s; s = s->next) {
+	for (struct listed_session *s = list->first; s; s = s->next) {
 		pthread_mutex_lock(&s->lock);
 		json_array_append_new(rows, active_json(s));
 		pthread_mutex_unlock(&s->lock);

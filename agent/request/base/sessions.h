@@ -21,38 +21,38 @@
 
 struct conf_user;
 struct sessions;
-struct session;
+struct listed_session;
 struct users;
 
 struct sessions *sessions_list_new(void); /* NULL: no memory */
 /* NULL: no memory; all other functions accept NULL as session. */
-struct session *session_open(struct sessions *s, const char *protocol, const char *host,
-			     void (*kill)(void *ctx), void *ctx);
+struct listed_session *session_open(struct sessions *s, const char *protocol, const char *host,
+				    void (*kill)(void *ctx), void *ctx);
 /* The client claims to be `user` and will authenticate next; users NULL: it need not. */
-void session_claim(struct session *s, struct users *users, const char *user);
+void session_claim(struct listed_session *s, struct users *users, const char *user);
 /* The same for a user who has proved a key. */
-void session_claim_key(struct session *s, const struct conf_user *user);
+void session_claim_key(struct listed_session *s, const struct conf_user *user);
 /* The client has authenticated. false: its password or rights have changed meanwhile, and it must
  * log in again. */
-bool session_admit(struct session *s, struct users *users);
+bool session_admit(struct listed_session *s, struct users *users);
 /* The connection has no user until the next login. */
-void session_leave(struct session *s);
+void session_leave(struct listed_session *s);
 /* Sets the client id of its requests. MySQL adds its connection id, and a flag that stays valid
  * until the session is closed; HTTP passes 0 and NULL. */
-void session_identify(struct session *s, uint64_t client, uint32_t connection,
+void session_identify(struct listed_session *s, uint64_t client, uint32_t connection,
 		      const atomic_bool *in_transaction);
 /* Marks the session as a proxy's. Setting *stop ends its statement. */
-void session_set_proxied(struct session *s, atomic_bool *stop);
+void session_set_proxied(struct listed_session *s, atomic_bool *stop);
 /* Call before setting in_transaction. */
-void session_begin_transaction(struct session *s, enum isolation level, bool read_only);
-void session_begin(struct session *s, struct slice statement);
-bool session_runs(struct session *s);
-void session_end(struct session *s); /* the statement has ended */
+void session_begin_transaction(struct listed_session *s, enum isolation level, bool read_only);
+void session_begin(struct listed_session *s, struct slice statement);
+bool session_runs(struct listed_session *s);
+void session_end(struct listed_session *s); /* the statement has ended */
 /* Copies what may be shown of the last statement, and a NUL, into SESSION_STATEMENT_MAX + 1 bytes.
  */
-void session_statement(struct session *s, char *ret_text);
+void session_statement(struct listed_session *s, char *ret_text);
 /* After it returns, `kill` is not called any more. */
-void session_close(struct session *s);
+void session_close(struct listed_session *s);
 
 /* How many bytes of a statement others may see: no passwords, and not too many. */
 size_t session_shown(const char *text, size_t n);

@@ -20,7 +20,7 @@ struct counts {
 	uint32_t buckets[BUCKETS];
 };
 
-struct entry {
+struct stats_entry {
 	uint64_t id;
 	struct counts counts;
 	const char *protocol;
@@ -32,7 +32,7 @@ struct entry {
 struct statement_stats {
 	pthread_mutex_t lock;
 	size_t n;
-	struct entry *slots[SLOTS]; /* open addressing */
+	struct stats_entry *slots[SLOTS]; /* open addressing */
 	struct counts other;
 };
 
@@ -87,7 +87,7 @@ static uint64_t p99_us(const struct counts *c)
 	return c->max_us;
 }
 
-static struct entry **slot_of(struct statement_stats *s, uint64_t id)
+static struct stats_entry **slot_of(struct statement_stats *s, uint64_t id)
 {
 	size_t at = id % SLOTS;
 
@@ -98,7 +98,7 @@ static struct entry **slot_of(struct statement_stats *s, uint64_t id)
 
 static int by_total_time(const void *a, const void *b)
 {
-	const struct entry *const *x = a, *const *y = b;
+	const struct stats_entry *const *x = a, *const *y = b;
 
 	return ((*x)->counts.total_us < (*y)->counts.total_us) -
 	       ((*x)->counts.total_us > (*y)->counts.total_us);
@@ -106,7 +106,7 @@ static int by_total_time(const void *a, const void *b)
 
 static void keep_most_expensive(struct statement_stats *s, size_t keep)
 {
-	struct entry *all[STATEMENT_STATS_MAX] = {0};
+	struct stats_entry *all[STATEMENT_STATS_MAX] = {0};
 	size_t n = 0;
 
 	for (size_t i = 0; i < SLOTS; i++) {
@@ -151,9 +151,10 @@ void statement_stats_free(struct statement_stats *s)
 	free(s);
 }
 
-static struct entry *add_entry(struct statement_stats *s, uint64_t id, const struct execution *x)
+static struct stats_entry *add_entry(struct statement_stats *s, uint64_t id,
+				     const struct execution *x)
 {
-	struct entry *e = calloc(1, sizeof *e + x->text.n + 1);
+	struct stats_entry *e = calloc(1, sizeof *e + x->text.n + 1);
 
 	if (!e)
 		return NULL;
@@ -175,7 +176,7 @@ void statement_stats_add(struct statement_stats *s, const struct execution *x)
 	id = XXH3_64bits_withSeed(x->namespace.p, x->namespace.n, id);
 	id = XXH3_64bits_withSeed(x->text.p, x->text.n, id) & ID_MASK;
 	pthread_mutex_lock(&s->lock);
-	struct entry *e = *slot_of(s, id);
+	struct stats_entry *e = *slot_of(s, id);
 	if (!e)
 		e = add_entry(s, id, x);
 	if (e && !e->example && x->request.n && x->request.n <= STATEMENT_EXAMPLE_BYTES_MAX)
@@ -195,13 +196,13 @@ void statement_stats_add(struct statement_stats *s, const struct execution *x)
  * it. The key is a hash, because a text may be long or contain a password. */
 static struct slice normalize_cached(struct slice sql)
 {
-	static _Thread_local struct recent {
+	static _Thread_local struct recent_statement {
 		uint64_t hash;
 		size_t n;
 		char text[NORMALIZE_BYTES_MAX];
 	} recent[RECENT_TEXTS];
 	uint64_t hash = XXH3_64bits(sql.p, sql.n);
-	struct recent *r = &recent[hash % RECENT_TEXTS];
+	struct recent_statement *r = &recent[hash % RECENT_TEXTS];
 
 	if (r->hash != hash)
 		r->n = normalize(sql, NORMALIZE_SQLITE, r->text);
@@ -262,7 +263,7 @@ bool statement_stats_example(struct statement_stats *s, uint64_t id, const char 
 			     struct buf *b)
 {
 	pthread_mutex_lock(&s->lock);
-	const struct entry *e = *slot_of(s, id);
+	const struct stats_entry *e = *slot_of(s, id);
 	bool found = e && e->example && (!account || strcmp(account, e->account) == 0);
 	if (found)
 		buf_append(b, e->example->data, e->example->size_bytes);
@@ -313,7 +314,7 @@ json_t *statement_stats_report(struct statement_stats *s)
 
 	pthread_mutex_lock(&s->lock);
 	for (size_t i = 0; i < SLOTS; i++) {
-		const struct entry *e = s->slots[i];
+		const struct stats_entry *e = s->slots[i];
 		if (e)
 			json_array_append_new(
 				list, json_pack("{s:I,s:s,s:o,s:o,s:o,s:o,s:o}", "id",

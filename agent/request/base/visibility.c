@@ -46,7 +46,7 @@ bool visibility_table(const struct visibility *s, uint32_t group, struct slice t
 
 /* --- a log entry --- */
 
-struct looking {
+struct visibility_check {
 	const struct visibility *visibility;
 	uint32_t group;
 	bool whole; /* the user may read all tables of the namespace; otherwise those of: */
@@ -55,7 +55,7 @@ struct looking {
 
 static bool sees_table(void *ctx, struct slice name)
 {
-	const struct looking *l = ctx;
+	const struct visibility_check *l = ctx;
 
 	return visibility_table(l->visibility, l->group, name) &&
 	       (l->whole ||
@@ -70,7 +70,7 @@ static bool hides_table(void *ctx, struct slice name)
 static enum filter_outcome sees_text(void *ctx, struct slice sql, struct buf *own,
 				     struct slice *ret_sql)
 {
-	const struct looking *l = ctx;
+	const struct visibility_check *l = ctx;
 
 	(void)own;
 	*ret_sql = sql;
@@ -92,7 +92,7 @@ static uint64_t other_name(void *ctx, uint64_t client)
 }
 
 /* Finds what the user may read in the namespace. false: nothing. */
-static bool find_privileges(struct looking *l, enum link_role role, uint64_t id)
+static bool find_privileges(struct visibility_check *l, enum link_role role, uint64_t id)
 {
 	const struct visibility *s = l->visibility;
 	struct users *users = s->service->users;
@@ -112,7 +112,7 @@ static bool find_privileges(struct looking *l, enum link_role role, uint64_t id)
 static int look(const struct visibility *s, enum link_role role, uint32_t group,
 		struct log_entry *entry, struct buf *scratch, struct err *e)
 {
-	struct looking l = {.visibility = s, .group = group};
+	struct visibility_check l = {.visibility = s, .group = group};
 	const struct filter_rule rule = {.table = sees_table,
 					 .text = sees_text,
 					 .client = other_name,

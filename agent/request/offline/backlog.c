@@ -240,7 +240,7 @@ static const char *why_not(const struct backlog *b, const struct job *job, bool 
 	return NULL;
 }
 
-struct round {
+struct backlog_round {
 	enum reach reach;
 	bool exists, merges;
 	struct job_list done; /* answered after the sync */
@@ -251,7 +251,8 @@ static bool is_linearizable(const struct job *job)
 	return job->sql.level == SQL_LINEARIZABLE && !(job->sql.flags & SQL_FRESH);
 }
 
-static bool is_held(const struct backlog *b, const struct job *job, const struct round *round)
+static bool is_held(const struct backlog *b, const struct job *job,
+		    const struct backlog_round *round)
 {
 	if (job->offline.returned || job->sql.step > SQL_STEP_FIRST)
 		return false;
@@ -302,7 +303,8 @@ static void refuse_write(const struct backlog *b, struct job *take_job, const ch
 }
 
 /* The job has turned out to write. Returns false if it has to wait. */
-static bool meets_writer(const struct backlog *b, struct job *job, const struct round *round)
+static bool meets_writer(const struct backlog *b, struct job *job,
+			 const struct backlog_round *round)
 {
 	const char *why = why_not(b, job, round->merges);
 
@@ -319,7 +321,7 @@ static bool meets_writer(const struct backlog *b, struct job *job, const struct 
 }
 
 /* Returns false if the job has to wait. */
-static bool execute(struct backlog *b, struct job *job, struct round *round)
+static bool execute(struct backlog *b, struct job *job, struct backlog_round *round)
 {
 	bool allowed = service_may_write(job) && (job->local || job->sql.flags & SQL_OFFLINE) &&
 		       !why_not(b, job, round->merges) && !is_held(b, job, round);
@@ -351,7 +353,7 @@ static bool execute(struct backlog *b, struct job *job, struct round *round)
 }
 
 /* Returns false if the job has to wait. */
-static bool serve(struct backlog *b, struct job *job, struct round *round)
+static bool serve(struct backlog *b, struct job *job, struct backlog_round *round)
 {
 	const struct sql_request *q = &job->sql;
 	struct err e;
@@ -397,7 +399,7 @@ static bool serve(struct backlog *b, struct job *job, struct round *round)
 }
 
 /* Makes the queue durable from `len` on, and then answers. */
-static void finish_round(struct backlog *b, struct round *round, size_t len, uint64_t last)
+static void finish_round(struct backlog *b, struct backlog_round *round, size_t len, uint64_t last)
 {
 	struct slice added = slice_of(b->queue.data + len, b->queue.len - len);
 	struct err e;
@@ -490,7 +492,7 @@ uint64_t backlog_step(struct backlog *b, enum reach reach, struct client *client
 {
 	struct namespace_list_row row;
 	bool exists = find_namespace(b, &row);
-	struct round round = {
+	struct backlog_round round = {
 		reach, exists, exists && row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE, {0}};
 	size_t len = b->queue.len;
 	uint64_t last = b->last;

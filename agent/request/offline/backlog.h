@@ -37,7 +37,7 @@ struct backlog {
 	struct queue_file file;
 	struct buf queue;
 	uint64_t last; /* the number of its last transaction */
-	struct sender sender;
+	struct offline_sender sender;
 	struct job_list waiting;
 	struct branch *branch;
 	uint64_t index;	 /* of the group, up to which the branch has everything */

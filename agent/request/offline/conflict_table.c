@@ -10,14 +10,14 @@
 #define CONDITIONS_MAX 8
 #define NAMESPACE_IS 'n' /* in a plan; SQLite's operators stand for conditions on the id */
 
-struct table {
+struct conflict_vtab {
 	sqlite3_vtab base;
 	const struct system_asker *who;
 	struct namespace_list_row *namespaces; /* sorted by name; the module owns them */
 	size_t namespaces_n;
 };
 
-struct cursor {
+struct conflict_cursor {
 	sqlite3_vtab_cursor base;
 	size_t at, end; /* of the namespaces */
 	int64_t first_id, last_id;
@@ -33,11 +33,11 @@ static int on_connect(sqlite3 *db, void *table, int argc, const char *const *arg
 		    "loser TEXT, reason TEXT, detail TEXT, table_name TEXT, operation TEXT, base "
 		    "TEXT, offline TEXT, cluster TEXT, line INTEGER, cut TEXT, PRIMARY "
 		    "KEY(namespace, id, line)) WITHOUT ROWID");
-	struct table *copy = rc ? NULL : malloc(sizeof *copy);
+	struct conflict_vtab *copy = rc ? NULL : malloc(sizeof *copy);
 
 	if (!copy)
 		return rc ? rc : SQLITE_NOMEM;
-	*copy = *(struct table *)table;
+	*copy = *(struct conflict_vtab *)table;
 	*ret_table = &copy->base;
 	return SQLITE_OK;
 }
@@ -82,9 +82,10 @@ static int on_plan(sqlite3_vtab *table, sqlite3_index_info *info)
 		info->aConstraintUsage[i].argvIndex = n;
 		info->estimatedCost /= on_id && equals ? 1e4 : 4;
 	}
-	info->orderByConsumed = is_ordered(
-		info, ((struct table *)table)->namespaces_n == 1 || strchr(plan, NAMESPACE_IS),
-		strchr(plan, SQLITE_INDEX_CONSTRAINT_EQ));
+	info->orderByConsumed = is_ordered(info,
+					   ((struct conflict_vtab *)table)->namespaces_n == 1 ||
+						   strchr(plan, NAMESPACE_IS),
+					   strchr(plan, SQLITE_INDEX_CONSTRAINT_EQ));
 	info->idxStr = sqlite3_mprintf("%s", plan);
 	info->needToFreeIdxStr = true;
 	return info->idxStr ? SQLITE_OK : SQLITE_NOMEM;
@@ -93,21 +94,21 @@ static int on_plan(sqlite3_vtab *table, sqlite3_index_info *info)
 static int on_open(sqlite3_vtab *table, sqlite3_vtab_cursor **ret_cursor)
 {
 	(void)table;
-	*ret_cursor = calloc(1, sizeof(struct cursor));
+	*ret_cursor = calloc(1, sizeof(struct conflict_cursor));
 	return *ret_cursor ? SQLITE_OK : SQLITE_NOMEM;
 }
 
 static int on_close(sqlite3_vtab_cursor *cursor)
 {
-	conflict_lines_free(((struct cursor *)cursor)->lines);
+	conflict_lines_free(((struct conflict_cursor *)cursor)->lines);
 	free(cursor);
 	return SQLITE_OK;
 }
 
 static int on_next(sqlite3_vtab_cursor *cursor)
 {
-	struct cursor *c = (struct cursor *)cursor;
-	struct table *t = (struct table *)cursor->pVtab;
+	struct conflict_cursor *c = (struct conflict_cursor *)cursor;
+	struct conflict_vtab *t = (struct conflict_vtab *)cursor->pVtab;
 	struct err e;
 
 	for (; c->at < c->end; c->at++) {
@@ -128,7 +129,7 @@ static int on_next(sqlite3_vtab_cursor *cursor)
 	return SQLITE_OK;
 }
 
-static void narrow_ids(struct cursor *c, int op, sqlite3_value *v)
+static void narrow_ids(struct conflict_cursor *c, int op, sqlite3_value *v)
 {
 	int type = sqlite3_value_numeric_type(v);
 	int64_t id = sqlite3_value_int64(v);
@@ -144,7 +145,8 @@ static void narrow_ids(struct cursor *c, int op, sqlite3_value *v)
 		c->last_id = id - (is_exact && op == SQLITE_INDEX_CONSTRAINT_LT);
 }
 
-static void narrow_namespaces(struct cursor *c, const struct table *t, sqlite3_value *v)
+static void narrow_namespaces(struct conflict_cursor *c, const struct conflict_vtab *t,
+			      sqlite3_value *v)
 {
 	const char *name = (const char *)sqlite3_value_text(v);
 
@@ -157,12 +159,13 @@ static void narrow_namespaces(struct cursor *c, const struct table *t, sqlite3_v
 static int on_filter(sqlite3_vtab_cursor *cursor, int number, const char *plan, int argc,
 		     sqlite3_value **argv)
 {
-	struct cursor *c = (struct cursor *)cursor;
-	const struct table *t = (struct table *)cursor->pVtab;
+	struct conflict_cursor *c = (struct conflict_cursor *)cursor;
+	const struct conflict_vtab *t = (struct conflict_vtab *)cursor->pVtab;
 
 	(void)number;
 	conflict_lines_free(c->lines);
-	*c = (struct cursor){.base = *cursor, .end = t->namespaces_n, .last_id = INT64_MAX};
+	*c = (struct conflict_cursor){
+		.base = *cursor, .end = t->namespaces_n, .last_id = INT64_MAX};
 	for (int i = 0; i < argc; i++) {
 		if (plan[i] == NAMESPACE_IS)
 			narrow_namespaces(c, t, argv[i]);
@@ -174,14 +177,15 @@ static int on_filter(sqlite3_vtab_cursor *cursor, int number, const char *plan, 
 
 static int on_eof(sqlite3_vtab_cursor *cursor)
 {
-	return !((struct cursor *)cursor)->lines;
+	return !((struct conflict_cursor *)cursor)->lines;
 }
 
 static int on_column(sqlite3_vtab_cursor *cursor, sqlite3_context *result, int column)
 {
 	struct value v;
 
-	if (!conflict_lines_get(((struct cursor *)cursor)->lines, (enum conflict_column)column, &v))
+	if (!conflict_lines_get(((struct conflict_cursor *)cursor)->lines,
+				(enum conflict_column)column, &v))
 		return SQLITE_NOMEM;
 	result_value(result, &v);
 	return SQLITE_OK;
@@ -189,7 +193,7 @@ static int on_column(sqlite3_vtab_cursor *cursor, sqlite3_context *result, int c
 
 static void table_free(void *table)
 {
-	free(((struct table *)table)->namespaces);
+	free(((struct conflict_vtab *)table)->namespaces);
 	free(table);
 }
 
@@ -213,7 +217,7 @@ int conflict_table_define(sqlite3 *db, struct service *svc, const struct system_
 					      .xNext = on_next,
 					      .xEof = on_eof,
 					      .xColumn = on_column};
-	struct table *t = calloc(1, sizeof *t);
+	struct conflict_vtab *t = calloc(1, sizeof *t);
 
 	if (!t || conflict_requests_namespaces(svc, who, &t->namespaces, &t->namespaces_n)) {
 		free(t);

@@ -17,7 +17,7 @@
 
 static void on_answer(void *ctx, const struct sql_answer *a)
 {
-	struct sender *s = ctx;
+	struct offline_sender *s = ctx;
 	void (*wake)(void *ctx) = s->wake;
 	void *wake_ctx = s->ctx;
 	struct sql_result result;
@@ -39,7 +39,7 @@ static void on_answer(void *ctx, const struct sql_answer *a)
 }
 
 /* The position goes back if the namespace was restored from an older copy. */
-static void move_to(struct sender *s, struct slice queue, uint64_t position)
+static void move_to(struct offline_sender *s, struct slice queue, uint64_t position)
 {
 	struct queued t;
 
@@ -54,7 +54,7 @@ static void move_to(struct sender *s, struct slice queue, uint64_t position)
 
 /* A pause is of no use if the log has no other writes. And a queue that grows by half a batch from
  * one answer to the next might never end. */
-static uint64_t pause_us(const struct sender *s, struct slice queue, uint64_t took_us)
+static uint64_t pause_us(const struct offline_sender *s, struct slice queue, uint64_t took_us)
 {
 	bool alone = s->position_index <= s->index + 1;
 
@@ -63,7 +63,8 @@ static uint64_t pause_us(const struct sender *s, struct slice queue, uint64_t to
 	return took_us * PAUSE_FACTOR < PAUSE_US_MAX ? took_us * PAUSE_FACTOR : PAUSE_US_MAX;
 }
 
-static void take_outcome(struct sender *s, const struct queue_file *file, struct slice queue)
+static void take_outcome(struct offline_sender *s, const struct queue_file *file,
+			 struct slice queue)
 {
 	uint64_t now_us = clock_mono_us(), took_us = now_us - s->sent_us;
 
@@ -90,7 +91,7 @@ static void take_outcome(struct sender *s, const struct queue_file *file, struct
 }
 
 /* At least one transaction. */
-static struct slice next_batch(const struct sender *s, struct slice queue)
+static struct slice next_batch(const struct offline_sender *s, struct slice queue)
 {
 	struct slice batch = slice_of(queue.p + s->merged_len, 0);
 	struct rd r = rd_of(slice_of(batch.p, queue.n - s->merged_len));
@@ -106,7 +107,7 @@ bool sender_is_foreign(const struct service *svc, const struct queue_file *file)
 	return file->origin && file->origin != identity_get(svc->executors->identity).origin;
 }
 
-static int send_batch(struct sender *s, struct service *svc, struct client *client,
+static int send_batch(struct offline_sender *s, struct service *svc, struct client *client,
 		      const struct queue_file *file, struct slice batch, struct err *e)
 {
 	const struct value params[MERGE_PARAMS_MAX] = {
@@ -129,7 +130,7 @@ static int send_batch(struct sender *s, struct service *svc, struct client *clie
 	return rc ? rc : client_start(s->caller, &r, on_answer, s, e);
 }
 
-uint64_t sender_step(struct sender *s, struct service *svc, struct client *client,
+uint64_t sender_step(struct offline_sender *s, struct service *svc, struct client *client,
 		     const struct queue_file *file, struct slice queue)
 {
 	if (atomic_exchange(&s->answered, false))
@@ -148,13 +149,13 @@ uint64_t sender_step(struct sender *s, struct service *svc, struct client *clien
 	return s->next_us;
 }
 
-bool sender_is_finishing(const struct sender *s, size_t queue_len)
+bool sender_is_finishing(const struct offline_sender *s, size_t queue_len)
 {
 	return !s->failure.code && queue_len - s->merged_len <= 2 * BATCH_BYTES &&
 	       (!s->sent_us || clock_mono_us() < s->sent_us + SLOW_US);
 }
 
-void sender_done(struct sender *s)
+void sender_done(struct offline_sender *s)
 {
 	caller_free(s->caller);
 	s->caller = NULL;

@@ -21,7 +21,7 @@
 struct service;
 
 /* Zeroed at first, except for the first two. */
-struct sender {
+struct offline_sender {
 	void (*wake)(void *ctx);
 	void *ctx;
 	struct caller *caller;
@@ -42,13 +42,13 @@ struct sender {
 
 /* Takes an answer, and sends more of the queue if `client` is not NULL. Returns the monotonic time
  * of the next step, in us. */
-uint64_t sender_step(struct sender *s, struct service *svc, struct client *client,
+uint64_t sender_step(struct offline_sender *s, struct service *svc, struct client *client,
 		     const struct queue_file *file, struct slice queue);
 /* Whether all of a queue of this length will probably be merged in a moment. */
-bool sender_is_finishing(const struct sender *s, size_t queue_len);
+bool sender_is_finishing(const struct offline_sender *s, size_t queue_len);
 /* Whether the queue was written in another cluster, or this node does not know its own yet. Only a
  * restored namespace takes it then. */
 bool sender_is_foreign(const struct service *svc, const struct queue_file *file);
-void sender_done(struct sender *s); /* no batch may be pending */
+void sender_done(struct offline_sender *s); /* no batch may be pending */
 
 #endif

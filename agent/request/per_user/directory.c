@@ -15,11 +15,11 @@
 
 struct directories {
 	pthread_mutex_t lock;
-	struct directory *slots[DIRECTORIES_MAX];
+	struct user_directory *slots[DIRECTORIES_MAX];
 };
 
-struct reading {
-	struct lookup lookup;
+struct directory_fetch {
+	struct user_lookup lookup;
 	char namespace[SQL_NAMESPACE_MAX];
 	uint64_t id;
 	directory_done *done;
@@ -43,7 +43,7 @@ static int compare_names(const void *left, const void *right)
 	return order ? order : (a->n > b->n) - (a->n < b->n);
 }
 
-bool directory_has(const struct directory *d, const char *name, const char *user)
+bool directory_has(const struct user_directory *d, const char *name, const char *user)
 {
 	char stored[SHARD_ROUTE_NAME_BYTES + LINK_NAME_MAX];
 
@@ -52,7 +52,7 @@ bool directory_has(const struct directory *d, const char *name, const char *user
 	return bsearch(&key, d->tables, d->tables_n, sizeof key, compare_names);
 }
 
-void directory_release(struct directory *d)
+void directory_release(struct user_directory *d)
 {
 	if (!d || atomic_fetch_sub(&d->references, 1) > 1)
 		return;
@@ -60,7 +60,7 @@ void directory_release(struct directory *d)
 	free(d);
 }
 
-struct directory *directory_cached(struct service *svc, const char *namespace)
+struct user_directory *directory_cached(struct service *svc, const char *namespace)
 {
 	struct directories *all = svc->directories;
 	uint64_t id = 0, defined = local_defined(svc, slice_str(namespace));
@@ -68,7 +68,7 @@ struct directory *directory_cached(struct service *svc, const char *namespace)
 
 	local_namespace(svc, slice_str(namespace), &id, &group);
 	pthread_mutex_lock(&all->lock);
-	struct directory *d = all->slots[id % DIRECTORIES_MAX];
+	struct user_directory *d = all->slots[id % DIRECTORIES_MAX];
 	if (d && d->namespace == id && d->index >= defined)
 		atomic_fetch_add(&d->references, 1);
 	else
@@ -77,20 +77,20 @@ struct directory *directory_cached(struct service *svc, const char *namespace)
 	return d;
 }
 
-static void cache(struct directories *all, struct directory *d)
+static void cache(struct directories *all, struct user_directory *d)
 {
 	atomic_fetch_add(&d->references, 1);
 	pthread_mutex_lock(&all->lock);
-	struct directory *old = all->slots[d->namespace % DIRECTORIES_MAX];
+	struct user_directory *old = all->slots[d->namespace % DIRECTORIES_MAX];
 	all->slots[d->namespace % DIRECTORIES_MAX] = d;
 	pthread_mutex_unlock(&all->lock);
 	directory_release(old);
 }
 
 /* Takes the lookup's response, whose first result has names_n rows. */
-static struct directory *directory_new(struct reading *r, uint64_t names_n)
+static struct user_directory *directory_new(struct directory_fetch *r, uint64_t names_n)
 {
-	struct directory *d = calloc(1, sizeof *d + names_n * sizeof *d->tables);
+	struct user_directory *d = calloc(1, sizeof *d + names_n * sizeof *d->tables);
 	struct sql_answer a = sql_answer_of(0, buf_slice(&r->lookup.answer));
 	struct sql_result_cursor cursor;
 
@@ -115,7 +115,7 @@ static struct directory *directory_new(struct reading *r, uint64_t names_n)
 	return d;
 }
 
-static void finish(struct reading *r, struct directory *d, const struct err *e)
+static void finish(struct directory_fetch *r, struct user_directory *d, const struct err *e)
 {
 	r->done(r->ctx, d, e);
 	lookup_done(&r->lookup);
@@ -124,8 +124,8 @@ static void finish(struct reading *r, struct directory *d, const struct err *e)
 
 static void loaded(void *ctx, int status, struct slice body)
 {
-	struct reading *r = ctx;
-	struct directory *d = NULL;
+	struct directory_fetch *r = ctx;
+	struct user_directory *d = NULL;
 	struct sql_result names;
 	uint64_t index;
 	struct err e;
@@ -138,7 +138,7 @@ static void loaded(void *ctx, int status, struct slice body)
 	finish(r, d, &e);
 }
 
-static void ask(struct reading *r, enum sql_level level, const char *sql, rpc_done *done)
+static void ask(struct directory_fetch *r, enum sql_level level, const char *sql, rpc_done *done)
 {
 	struct slice name = slice_str(r->namespace);
 	uint32_t group;
@@ -153,7 +153,7 @@ static void ask(struct reading *r, enum sql_level level, const char *sql, rpc_do
 		    slice_str(sql), done, r);
 }
 
-static void load(struct reading *r, enum sql_level level)
+static void load(struct directory_fetch *r, enum sql_level level)
 {
 	ask(r, level, SHARD_ROUTE_SQL ";" OWN_NAMES_SQL ";" DEFINITIONS_SQL, loaded);
 }
@@ -161,9 +161,9 @@ static void load(struct reading *r, enum sql_level level)
 /* After an empty linearizable read: if this node has served it, the cache has seen every change. */
 static void caught_up(void *ctx, int status, struct slice body)
 {
-	struct reading *r = ctx;
+	struct directory_fetch *r = ctx;
 	struct sql_answer a = sql_answer_of(status, body);
-	struct directory *d = NULL;
+	struct user_directory *d = NULL;
 	struct err e;
 
 	if (sql_answer_error(&a, &e) ||
@@ -176,7 +176,7 @@ static void caught_up(void *ctx, int status, struct slice body)
 void directory_read(struct service *svc, const char *namespace, bool current, uint64_t deadline_ms,
 		    directory_done *done, void *ctx)
 {
-	struct reading *r = malloc(sizeof *r);
+	struct directory_fetch *r = malloc(sizeof *r);
 	struct err e;
 
 	if (!r) {
@@ -184,7 +184,7 @@ void directory_read(struct service *svc, const char *namespace, bool current, ui
 		done(ctx, NULL, &e);
 		return;
 	}
-	*r = (struct reading){.done = done, .ctx = ctx};
+	*r = (struct directory_fetch){.done = done, .ctx = ctx};
 	snprintf(r->namespace, sizeof r->namespace, "%s", namespace);
 	lookup_init(&r->lookup, svc, deadline_ms);
 	if (current && !svc->replica)

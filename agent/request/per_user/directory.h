@@ -14,7 +14,7 @@
 
 #define DIRECTORIES_MAX 256
 
-struct directory {
+struct user_directory {
 	atomic_uint references;
 	uint64_t namespace;
 	uint64_t index;		   /* it has the changes up to this entry */
@@ -30,14 +30,14 @@ struct directory {
 struct directories *directories_new(void);
 
 /* Is there a table `name@user`? With the user "", that is the definition. */
-bool directory_has(const struct directory *d, const char *name, const char *user);
-void directory_release(struct directory *d); /* accepts NULL */
+bool directory_has(const struct user_directory *d, const char *name, const char *user);
+void directory_release(struct user_directory *d); /* accepts NULL */
 
 /* Returns a reference, or NULL if it has to be read. */
-struct directory *directory_cached(struct service *svc, const char *namespace);
+struct user_directory *directory_cached(struct service *svc, const char *namespace);
 
 /* Calls done() once, perhaps before it returns, with a reference or with NULL and an error. */
-typedef void directory_done(void *ctx, struct directory *take_directory, const struct err *e);
+typedef void directory_done(void *ctx, struct user_directory *take_directory, const struct err *e);
 void directory_read(struct service *svc, const char *namespace, bool current, uint64_t deadline_ms,
 		    directory_done *done, void *ctx);
 

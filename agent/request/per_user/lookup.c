@@ -3,21 +3,21 @@
 #include "agent/request/base/service.h"
 #include "common/clock.h"
 
-void lookup_init(struct lookup *l, struct service *svc, uint64_t deadline_ms)
+void lookup_init(struct user_lookup *l, struct service *svc, uint64_t deadline_ms)
 {
-	*l = (struct lookup){.service = svc, .deadline_ms = deadline_ms};
+	*l = (struct user_lookup){.service = svc, .deadline_ms = deadline_ms};
 	buf_init(&l->body, SQL_REQUEST_BYTES_MAX);
 	buf_init(&l->answer, SQL_ANSWER_BYTES_MAX);
 }
 
-void lookup_done(struct lookup *l)
+void lookup_done(struct user_lookup *l)
 {
 	buf_done(&l->body);
 	buf_done(&l->answer);
 }
 
-void lookup_send(struct lookup *l, const struct sql_request *head, struct slice sql, rpc_done *done,
-		 void *ctx)
+void lookup_send(struct user_lookup *l, const struct sql_request *head, struct slice sql,
+		 rpc_done *done, void *ctx)
 {
 	struct sql_request all = *head;
 	uint64_t now_ms = clock_mono_ms();
@@ -41,7 +41,7 @@ void lookup_send(struct lookup *l, const struct sql_request *head, struct slice 
 		local_sql(l->service, &l->request);
 }
 
-int lookup_take(struct lookup *l, int status, struct slice body, struct sql_result *ret_rows,
+int lookup_take(struct user_lookup *l, int status, struct slice body, struct sql_result *ret_rows,
 		uint64_t *ret_index, struct err *e)
 {
 

@@ -7,7 +7,7 @@
 
 #include "agent/request/base/local_api.h"
 
-struct lookup {
+struct user_lookup {
 	struct service *service;
 	uint64_t deadline_ms;
 	struct local_request request;
@@ -16,15 +16,15 @@ struct lookup {
 	struct buf answer; /* the last one that lookup_take() has kept */
 };
 
-void lookup_init(struct lookup *l, struct service *svc, uint64_t deadline_ms);
-void lookup_done(struct lookup *l);
+void lookup_init(struct user_lookup *l, struct service *svc, uint64_t deadline_ms);
+void lookup_done(struct user_lookup *l);
 
 /* Sends `sql`, which may have several statements, with the node's rights. */
-void lookup_send(struct lookup *l, const struct sql_request *head, struct slice sql, rpc_done *done,
-		 void *ctx);
+void lookup_send(struct user_lookup *l, const struct sql_request *head, struct slice sql,
+		 rpc_done *done, void *ctx);
 /* Call it in `done`. Returns the request's error, or keeps the answer until the next call.
  * ret_rows: its first result. */
-int lookup_take(struct lookup *l, int status, struct slice body, struct sql_result *ret_rows,
+int lookup_take(struct user_lookup *l, int status, struct slice body, struct sql_result *ret_rows,
 		uint64_t *ret_index, struct err *e);
 
 #endif

@@ -18,8 +18,8 @@
 	"'*@') OR name = 'unfinished_drover_restore' ORDER BY tbl_name NOT GLOB '*@', tbl_name, " \
 	"type DESC, name"
 
-struct run {
-	struct lookup of_shard, of_parent;
+struct reconcile_run {
+	struct user_lookup of_shard, of_parent;
 	char parent[SQL_NAMESPACE_MAX], shard[SQL_NAMESPACE_MAX];
 	unsigned number, last;
 	struct sql_result has; /* the shard's schema, */
@@ -29,7 +29,7 @@ struct run {
 	void *ctx;
 };
 
-static void finish(struct run *r)
+static void finish(struct reconcile_run *r)
 {
 	if (r->result.err.code)
 		err_wrap(&r->result.err, "cannot update user shard %s", r->shard);
@@ -91,9 +91,9 @@ static bool put_difference(const struct sql_result *has, const struct sql_result
 	return true;
 }
 
-static void read_shard(struct run *r);
+static void read_shard(struct reconcile_run *r);
 
-static void next_shard(struct run *r)
+static void next_shard(struct reconcile_run *r)
 {
 	if (r->number++ == r->last)
 		finish(r);
@@ -103,7 +103,7 @@ static void next_shard(struct run *r)
 
 static void written(void *ctx, int status, struct slice body)
 {
-	struct run *r = ctx;
+	struct reconcile_run *r = ctx;
 	struct sql_result none;
 	struct err e;
 	uint64_t index;
@@ -121,7 +121,7 @@ static void written(void *ctx, int status, struct slice body)
 
 static void parent_read(void *ctx, int status, struct slice body)
 {
-	struct run *r = ctx;
+	struct reconcile_run *r = ctx;
 	struct sql_result wanted;
 	struct buf sql;
 	uint64_t index;
@@ -149,7 +149,8 @@ static void parent_read(void *ctx, int status, struct slice body)
 	buf_done(&sql);
 }
 
-static void read_schema(struct run *r, struct lookup *l, const char *namespace, rpc_done *done)
+static void read_schema(struct reconcile_run *r, struct user_lookup *l, const char *namespace,
+			rpc_done *done)
 {
 	lookup_send(l,
 		    &(struct sql_request){.namespace = slice_str(namespace),
@@ -160,7 +161,7 @@ static void read_schema(struct run *r, struct lookup *l, const char *namespace, 
 
 static void shard_read(void *ctx, int status, struct slice body)
 {
-	struct run *r = ctx;
+	struct reconcile_run *r = ctx;
 
 	if (lookup_take(&r->of_shard, status, body, &r->has, &r->has_index, &r->result.err))
 		finish(r);
@@ -168,7 +169,7 @@ static void shard_read(void *ctx, int status, struct slice body)
 		read_schema(r, &r->of_parent, r->parent, parent_read);
 }
 
-static void read_shard(struct run *r)
+static void read_shard(struct reconcile_run *r)
 {
 	user_shard_name(r->parent, r->number, r->shard);
 	read_schema(r, &r->of_shard, r->shard, shard_read);
@@ -178,7 +179,7 @@ void reconcile_shards(struct service *svc, const char *parent, unsigned first, u
 		      uint64_t deadline_ms,
 		      void (*done)(void *ctx, const struct reconciled *result), void *ctx)
 {
-	struct run *r = malloc(sizeof *r);
+	struct reconcile_run *r = malloc(sizeof *r);
 
 	if (!r) {
 		struct reconciled failed = {0};
@@ -186,11 +187,11 @@ void reconcile_shards(struct service *svc, const char *parent, unsigned first, u
 		done(ctx, &failed);
 		return;
 	}
-	*r = (struct run){.number = first,
-			  .last = last,
-			  .result = {.parent_index = UINT64_MAX},
-			  .done = done,
-			  .ctx = ctx};
+	*r = (struct reconcile_run){.number = first,
+				    .last = last,
+				    .result = {.parent_index = UINT64_MAX},
+				    .done = done,
+				    .ctx = ctx};
 	snprintf(r->parent, sizeof r->parent, "%.*s", (int)strcspn(parent, "~"), parent);
 	lookup_init(&r->of_shard, svc, deadline_ms);
 	lookup_init(&r->of_parent, svc, deadline_ms);

@@ -32,7 +32,7 @@ struct route {
 	unsigned shards_n;
 	/* Of the namespace with the definitions, of that in which the request runs, and of a shard
 	 * that is searched for an index or trigger. */
-	struct directory *parent, *home, *searched, **awaited;
+	struct user_directory *parent, *home, *searched, **awaited;
 
 	char tables[PER_USER_TABLES_MAX][NAMES_TABLE_BYTES];
 	unsigned tables_n;
@@ -43,7 +43,7 @@ struct route {
 	char misused[NAMES_TABLE_BYTES]; /* such as this per-user one */
 	struct shard_route shard_route;
 	unsigned searches_n;
-	struct lookup creation;
+	struct user_lookup creation;
 };
 
 static void advance(struct route *r);
@@ -92,7 +92,8 @@ static bool is_planned(const struct job *job)
 
 /* --- directories --- */
 
-static void directory_arrived(void *ctx, struct directory *take_directory, const struct err *why)
+static void directory_arrived(void *ctx, struct user_directory *take_directory,
+			      const struct err *why)
 {
 	struct route *r = ctx;
 
@@ -107,7 +108,7 @@ static void directory_arrived(void *ctx, struct directory *take_directory, const
 	refuse(r, &e);
 }
 
-static int obtain(struct route *r, struct directory **d, const char *namespace, bool current)
+static int obtain(struct route *r, struct user_directory **d, const char *namespace, bool current)
 {
 	if (*d || (!current && (*d = directory_cached(r->job->service, namespace))))
 		return 0;
@@ -117,7 +118,7 @@ static int obtain(struct route *r, struct directory **d, const char *namespace, 
 	return WAITS;
 }
 
-static void forget(struct directory **d)
+static void forget(struct user_directory **d)
 {
 	directory_release(*d);
 	*d = NULL;

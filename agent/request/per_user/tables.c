@@ -48,7 +48,7 @@ static void put_index(struct buf *b, const char *own, size_t definition_n, struc
 	put_target(b, own, sql);
 }
 
-void per_user_put_create(const struct directory *d, const char *name, const char *user,
+void per_user_put_create(const struct user_directory *d, const char *name, const char *user,
 			 const char *failure, struct buf *sql)
 {
 	char own[SHARD_ROUTE_NAME_BYTES + LINK_NAME_MAX];
@@ -74,7 +74,7 @@ void per_user_put_create(const struct directory *d, const char *name, const char
 	}
 }
 
-void per_user_put_drop(const struct directory *d, const char *name, struct buf *sql)
+void per_user_put_drop(const struct user_directory *d, const char *name, struct buf *sql)
 {
 	for (size_t i = 0; i < d->tables_n; i++) {
 		if (!belongs_to(d->tables[i], name))

@@ -9,10 +9,10 @@
 
 /* Creates `name@user` unless it exists. If the definition is no longer as in `d`, the SQL evaluates
  * `failure` instead, an expression that fails. */
-void per_user_put_create(const struct directory *d, const char *name, const char *user,
+void per_user_put_create(const struct user_directory *d, const char *name, const char *user,
 			 const char *failure, struct buf *sql);
 
 /* Drops the definition and the tables of all users. */
-void per_user_put_drop(const struct directory *d, const char *name, struct buf *sql);
+void per_user_put_drop(const struct user_directory *d, const char *name, struct buf *sql);
 
 #endif

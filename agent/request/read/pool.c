@@ -19,14 +19,14 @@
 #define CONNECTIONS 1024
 #define EXTRA_CONNECTIONS 64
 
-static _Thread_local struct worker *self; /* NULL: not a thread of the pool */
+static _Thread_local struct pool_worker *self; /* NULL: not a thread of the pool */
 
 bool pool_is_reader_thread(void)
 {
 	return self != NULL;
 }
 
-void pool_enqueue(struct pool *p, struct job *take_list, size_t n)
+void pool_enqueue(struct read_pool *p, struct job *take_list, size_t n)
 {
 	struct job_list refused;
 
@@ -55,7 +55,7 @@ void pool_enqueue(struct pool *p, struct job *take_list, size_t n)
 			      : "too many reads are waiting on this node; try again");
 }
 
-void pool_submit_list(struct pool *p, struct job *take_list, size_t n)
+void pool_submit_list(struct read_pool *p, struct job *take_list, size_t n)
 {
 	struct job_list rest;
 
@@ -93,7 +93,7 @@ static uint64_t user_of(const struct job *job)
 }
 
 /* A user with many long reads in progress has to wait, and other users go first. */
-static bool has_full_share(const struct pool *p, const struct job *job)
+static bool has_full_share(const struct read_pool *p, const struct job *job)
 {
 	uint64_t user = user_of(job);
 	unsigned n = 0;
@@ -104,7 +104,7 @@ static bool has_full_share(const struct pool *p, const struct job *job)
 }
 
 /* Takes the first job that may run now; the others keep their order. */
-static struct job *take_first(struct pool *p)
+static struct job *take_first(struct read_pool *p)
 {
 	struct job_list rest;
 	struct job *found = NULL;
@@ -123,15 +123,15 @@ static struct job *take_first(struct pool *p)
 	return found;
 }
 
-static bool is_extra(const struct worker *w)
+static bool is_extra(const struct pool_worker *w)
 {
 	return w >= &w->pool->workers[w->pool->readers];
 }
 
 /* false: it was idle for so long that it is not needed. */
-static bool wait_for_job(struct worker *w)
+static bool wait_for_job(struct pool_worker *w)
 {
-	struct pool *p = w->pool;
+	struct read_pool *p = w->pool;
 
 	p->idle++;
 	int rc = is_extra(w) ? cond_wait_us(&p->filled, &p->lock, IDLE_S * 1000000)
@@ -141,14 +141,14 @@ static bool wait_for_job(struct worker *w)
 }
 
 /* Ends the worker's job. The caller holds the lock. */
-static void let_go(struct worker *w)
+static void let_go(struct pool_worker *w)
 {
 	w->pool->busy -= w->user != 0;
 	w->pool->streaming -= w->streams_for != 0;
 	w->user = w->streams_for = 0;
 }
 
-bool pool_stream_begins(struct pool *p)
+bool pool_stream_begins(struct read_pool *p)
 {
 	unsigned same_user = 0;
 
@@ -170,7 +170,7 @@ bool pool_stream_begins(struct pool *p)
 	return may;
 }
 
-unsigned pool_streaming(struct pool *p)
+unsigned pool_streaming(struct read_pool *p)
 {
 	pthread_mutex_lock(&p->lock);
 	unsigned n = p->streaming;
@@ -178,7 +178,7 @@ unsigned pool_streaming(struct pool *p)
 	return n;
 }
 
-struct result_streams *pool_streams(struct pool *p)
+struct result_streams *pool_streams(struct read_pool *p)
 {
 	return &p->streams;
 }
@@ -186,9 +186,9 @@ struct result_streams *pool_streams(struct pool *p)
 /* Takes the next job, and with a read all reads of the same namespace that directly follow it.
  * Returns 0 if the pool stops, a store has moved, the worker is not needed, or `wait` is false and
  * there is no job. */
-static size_t take(struct worker *w, bool wait, struct job **ret_jobs)
+static size_t take(struct pool_worker *w, bool wait, struct job **ret_jobs)
 {
-	struct pool *p = w->pool;
+	struct read_pool *p = w->pool;
 	struct job *job;
 	size_t n = 0;
 
@@ -214,7 +214,7 @@ static size_t take(struct worker *w, bool wait, struct job **ret_jobs)
 	return n;
 }
 
-void pool_moved(struct pool *p)
+void pool_moved(struct read_pool *p)
 {
 	pthread_mutex_lock(&p->lock);
 	p->moves++;
@@ -223,7 +223,7 @@ void pool_moved(struct pool *p)
 	pool_here_moved(p);
 }
 
-void pool_worker_done(struct worker *w)
+void pool_worker_done(struct pool_worker *w)
 {
 	reader_free(w->reader);
 	w->reader = NULL;
@@ -237,8 +237,8 @@ void pool_worker_done(struct worker *w)
  * another one. */
 static void *run(void *arg)
 {
-	struct worker *w = arg;
-	struct pool *p = w->pool;
+	struct pool_worker *w = arg;
+	struct read_pool *p = w->pool;
 	struct job *jobs[READS_TOGETHER];
 	bool more = true;
 
@@ -260,9 +260,9 @@ static void *run(void *arg)
 	return NULL;
 }
 
-void pool_step(struct pool *p, unsigned worker)
+void pool_step(struct read_pool *p, unsigned worker)
 {
-	struct worker *w = &p->workers[worker % p->readers];
+	struct pool_worker *w = &p->workers[worker % p->readers];
 	struct job *jobs[READS_TOGETHER];
 	size_t n = take(w, false, jobs);
 
@@ -271,7 +271,7 @@ void pool_step(struct pool *p, unsigned worker)
 		pool_work(w, jobs, n);
 }
 
-bool pool_waits(struct pool *p)
+bool pool_waits(struct read_pool *p)
 {
 	pthread_mutex_lock(&p->lock);
 	bool waits = p->jobs.first != NULL;
@@ -279,10 +279,10 @@ bool pool_waits(struct pool *p)
 	return waits;
 }
 
-int pool_new(struct pool **ret_pool, struct service *svc, struct err *e)
+int pool_new(struct read_pool **ret_pool, struct service *svc, struct err *e)
 {
 	const struct agent_conf *conf = svc->conf;
-	struct pool *p = calloc(1, sizeof *p);
+	struct read_pool *p = calloc(1, sizeof *p);
 	int rc = 0;
 
 	if (!p)
@@ -312,7 +312,7 @@ int pool_new(struct pool **ret_pool, struct service *svc, struct err *e)
 	return rc;
 }
 
-static int start(struct worker *w)
+static int start(struct pool_worker *w)
 {
 	int rc = thread_start(&w->thread, "reader", run, w);
 
@@ -324,7 +324,7 @@ static int start(struct worker *w)
 /* --- the foreman --- */
 
 /* The threads that are not streaming. */
-static unsigned count_readers(const struct pool *p)
+static unsigned count_readers(const struct read_pool *p)
 {
 	unsigned n = 0;
 
@@ -335,7 +335,7 @@ static unsigned count_readers(const struct pool *p)
 
 /* A worker whose thread has ended or was not started: a permanent one, or with `extra` another one.
  * NULL: all are running. */
-static struct worker *find_place(struct pool *p, bool extra)
+static struct pool_worker *find_place(struct read_pool *p, bool extra)
 {
 	if (extra && count_readers(p) >= WORKERS_MAX)
 		return NULL;
@@ -347,7 +347,7 @@ static struct worker *find_place(struct pool *p, bool extra)
 }
 
 /* Only the foreman touches workers without a thread. */
-static void start_anew(struct pool *p, struct worker *w)
+static void start_anew(struct read_pool *p, struct pool_worker *w)
 {
 	struct err e;
 
@@ -363,7 +363,7 @@ static void start_anew(struct pool *p, struct worker *w)
 }
 
 /* Has no worker taken a job for HELD_UP_MS although some are waiting? */
-static bool is_held_up(struct pool *p)
+static bool is_held_up(struct read_pool *p)
 {
 	uint64_t taken = p->taken;
 
@@ -377,11 +377,11 @@ static bool is_held_up(struct pool *p)
  * after being idle for a while. Short reads never cause this, however many there are. */
 static void *watch(void *arg)
 {
-	struct pool *p = arg;
+	struct read_pool *p = arg;
 
 	pthread_mutex_lock(&p->lock);
 	while (!p->stop) {
-		struct worker *w = find_place(p, false);
+		struct pool_worker *w = find_place(p, false);
 		if (!w && p->jobs.first && p->idle == 0) {
 			bool few = count_readers(p) < p->readers;
 			w = few || is_held_up(p) ? find_place(p, true) : NULL;
@@ -400,7 +400,7 @@ static void *watch(void *arg)
 	return NULL;
 }
 
-int pool_run(struct pool *p, struct err *e)
+int pool_run(struct read_pool *p, struct err *e)
 {
 	int rc = 0;
 
@@ -414,7 +414,7 @@ int pool_run(struct pool *p, struct err *e)
 	return 0;
 }
 
-void pool_stop(struct pool *p)
+void pool_stop(struct read_pool *p)
 {
 	pthread_mutex_lock(&p->lock);
 	p->stop = true;

@@ -32,7 +32,7 @@ struct local_reader {
 	/* Guards the rest. Other threads need it when a store moves, or to route a request again.
 	 */
 	pthread_mutex_t lock;
-	struct worker worker;
+	struct pool_worker worker;
 	uint64_t ns, index; /* its read transaction includes at least this entry, */
 	uint64_t flushed;   /* and everything that the executor had flushed when it began */
 	uint64_t paused_until_us;
@@ -40,7 +40,7 @@ struct local_reader {
 	struct backoff texts[TEXTS]; /* by the hash of a request's first statement */
 };
 
-int pool_here_new(struct local_reader **ret_reader, struct pool *p, void (*wake)(void *ctx),
+int pool_here_new(struct local_reader **ret_reader, struct read_pool *p, void (*wake)(void *ctx),
 		  void *ctx, struct err *e)
 {
 	struct local_reader *r = malloc(sizeof *r);
@@ -69,7 +69,7 @@ int pool_here_new(struct local_reader **ret_reader, struct pool *p, void (*wake)
 }
 
 /* NULL: the job needs a thread of the pool. */
-static struct local_reader *reader_of(const struct pool *p, const struct job *job)
+static struct local_reader *reader_of(const struct read_pool *p, const struct job *job)
 {
 	if (!job->local || job->kind != JOB_SQL || job->command || job->alone ||
 	    job->request.aside || job->sql.attached.n ||
@@ -145,7 +145,7 @@ static bool try_read(struct local_reader *r, struct job *job, bool queued, uint6
 	return done;
 }
 
-static bool read_and_answer(struct pool *p, struct job *job, bool queued)
+static bool read_and_answer(struct read_pool *p, struct job *job, bool queued)
 {
 	struct local_reader *r = reader_of(p, job);
 	uint64_t applied = 0;
@@ -161,7 +161,7 @@ static bool read_and_answer(struct pool *p, struct job *job, bool queued)
 	return done;
 }
 
-bool pool_read_here(struct pool *p, struct job *job)
+bool pool_read_here(struct read_pool *p, struct job *job)
 {
 	return read_and_answer(p, job, false);
 }
@@ -187,7 +187,7 @@ bool pool_here_takes(struct job *job)
 
 void pool_here_run(struct local_reader *r)
 {
-	struct pool *p = r->worker.pool;
+	struct read_pool *p = r->worker.pool;
 	uint64_t until_us = clock_mono_us() + QUEUE_US;
 	struct job_list rest;
 
@@ -212,7 +212,7 @@ void pool_here_rest(struct local_reader *r)
 	pthread_mutex_unlock(&r->lock);
 }
 
-void pool_here_moved(struct pool *p)
+void pool_here_moved(struct read_pool *p)
 {
 	for (struct local_reader *r = p->local_readers; r; r = r->next) {
 		pthread_mutex_lock(&r->lock);
@@ -222,7 +222,7 @@ void pool_here_moved(struct pool *p)
 	}
 }
 
-void pool_here_stop(struct pool *p)
+void pool_here_stop(struct read_pool *p)
 {
 	for (struct local_reader *r = p->local_readers; r; r = r->next) {
 		pthread_mutex_lock(&r->lock);

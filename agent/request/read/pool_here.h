@@ -20,10 +20,10 @@
 #include <stdbool.h>
 
 struct local_reader;
-struct pool;
+struct read_pool;
 
 /* wake(ctx) requests a call of pool_here_run(). It is called on any thread, and must not block. */
-int pool_here_new(struct local_reader **ret_reader, struct pool *p, void (*wake)(void *ctx),
+int pool_here_new(struct local_reader **ret_reader, struct read_pool *p, void (*wake)(void *ctx),
 		  void *ctx, struct err *e);
 /* Runs the queued reads. */
 void pool_here_run(struct local_reader *r);

@@ -21,7 +21,8 @@ static struct store *store_of(const struct job *job)
 
 /* The directory of the group's store. It moves when a snapshot is installed; then this reader
  * closes its files in the old one. */
-static int directory(struct worker *w, uint32_t group, char *ret_dir, size_t size, struct err *e)
+static int directory(struct pool_worker *w, uint32_t group, char *ret_dir, size_t size,
+		     struct err *e)
 {
 	int rc =
 		store_dir(executor_store(w->pool->service->executors->of[group]), ret_dir, size, e);
@@ -38,7 +39,7 @@ static int directory(struct worker *w, uint32_t group, char *ret_dir, size_t siz
 	return 0;
 }
 
-bool pool_follow_moves(struct worker *w)
+bool pool_follow_moves(struct pool_worker *w)
 {
 	char dir[CONF_PATH_MAX + 64];
 
@@ -114,7 +115,7 @@ static int check_planned(struct job *job, struct err *e)
 }
 
 /* Settings may have changed since the last read. */
-static void update_limits(struct worker *w)
+static void update_limits(struct pool_worker *w)
 {
 	const struct agent_conf *conf = w->pool->service->conf;
 
@@ -132,7 +133,7 @@ static void update_snapshot_limits(const struct job *job)
 
 /* When a store moves, its old directory is removed, and a namespace without a file reads as empty.
  * So a result counts only if the store did not move during the read. */
-static int read_there(struct worker *w, struct job **jobs, size_t n, bool *ret_writes,
+static int read_there(struct pool_worker *w, struct job **jobs, size_t n, bool *ret_writes,
 		      uint64_t *ret_applied, struct err *e)
 {
 	struct store_request *requests[READS_TOGETHER];
@@ -185,7 +186,7 @@ void pool_answer_reads(struct job **jobs, size_t n, uint64_t applied)
 		read_lease_reply(jobs[i], applied > jobs[i]->index ? applied : jobs[i]->index);
 }
 
-static void run_reads(struct worker *w, struct job **jobs, size_t n)
+static void run_reads(struct pool_worker *w, struct job **jobs, size_t n)
 {
 	uint64_t applied = 0;
 	bool writes[READS_TOGETHER] = {false};
@@ -213,7 +214,7 @@ static void run_reads(struct worker *w, struct job **jobs, size_t n)
 	link_release();
 }
 
-static void run_cross_read(struct worker *w, struct job *job)
+static void run_cross_read(struct pool_worker *w, struct job *job)
 {
 	update_limits(w);
 	update_snapshot_limits(job);
@@ -258,7 +259,7 @@ static void execute_step(struct job *job)
 		executor_submit(job->service->executors->of[job->group], job);
 }
 
-bool pool_try_read(struct worker *w, struct job *job, uint64_t *ret_applied)
+bool pool_try_read(struct pool_worker *w, struct job *job, uint64_t *ret_applied)
 {
 	struct result_stream stream;
 	bool writes = false;
@@ -276,7 +277,7 @@ bool pool_try_read(struct worker *w, struct job *job, uint64_t *ret_applied)
 static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, struct buf *results,
 		    struct err *e)
 {
-	struct worker *w = reader;
+	struct pool_worker *w = reader;
 	struct sql_request q = {0};
 	struct store_request r = {.sql = &q, .results = *results, .offset = -1};
 	char dir[CONF_PATH_MAX + 64];
@@ -302,7 +303,7 @@ static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, 
 	return rc;
 }
 
-void pool_work(struct worker *w, struct job **jobs, size_t n)
+void pool_work(struct pool_worker *w, struct job **jobs, size_t n)
 {
 	struct job *job = jobs[0];
 

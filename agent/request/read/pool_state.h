@@ -14,8 +14,8 @@
 #define READS_TOGETHER 64
 #define HERE_MS_MAX 1 /* time limit of a read on the caller's thread */
 
-struct worker {
-	struct pool *pool;
+struct pool_worker {
+	struct read_pool *pool;
 	struct reader *reader; /* NULL: the worker is not in use */
 	pthread_t thread;
 	bool running;
@@ -28,7 +28,7 @@ struct worker {
 	char *dirs[CORE_GROUPS_MAX]; /* each group's directory at last use; NULL: unused */
 };
 
-struct pool {
+struct read_pool {
 	struct service *service;
 	struct reader_options options;
 	pthread_mutex_t lock;
@@ -38,10 +38,10 @@ struct pool {
 	uint64_t taken; /* number of jobs taken so far */
 	uint64_t moves; /* number of stores that changed directory */
 	bool stop;
-	unsigned readers;	       /* number of permanent workers */
-	struct worker workers[PLACES]; /* the permanent ones first; the foreman adds others */
-	unsigned busy;		       /* workers with a job */
-	unsigned streaming;	       /* workers that are not counted in `busy` */
+	unsigned readers;		    /* number of permanent workers */
+	struct pool_worker workers[PLACES]; /* the permanent ones first; the foreman adds others */
+	unsigned busy;			    /* workers with a job */
+	unsigned streaming;		    /* workers that are not counted in `busy` */
 	struct result_streams streams;
 	pthread_t foreman;
 	pthread_cond_t crowded;
@@ -50,20 +50,20 @@ struct pool {
 };
 
 /* n > 1 only for reads that share a transaction. */
-void pool_work(struct worker *w, struct job **jobs, size_t n);
+void pool_work(struct pool_worker *w, struct job **jobs, size_t n);
 /* If a store has moved since the last call, checks all groups' directories and returns true. */
-bool pool_follow_moves(struct worker *w);
-void pool_worker_done(struct worker *w);
+bool pool_follow_moves(struct pool_worker *w);
+void pool_worker_done(struct pool_worker *w);
 /* As pool_submit_list(), but always for the pool's threads. */
-void pool_enqueue(struct pool *p, struct job *take_list, size_t n);
+void pool_enqueue(struct read_pool *p, struct job *take_list, size_t n);
 /* Runs a read within HERE_MS_MAX. false: it has failed, or needs a thread of the pool. */
-bool pool_try_read(struct worker *w, struct job *job, uint64_t *ret_applied);
+bool pool_try_read(struct pool_worker *w, struct job *job, uint64_t *ret_applied);
 void pool_answer_reads(struct job **jobs, size_t n, uint64_t applied);
 
 /* true: the job is queued for its event loop. */
 bool pool_here_takes(struct job *job);
 /* The parts of pool_moved() and pool_stop() for these readers. */
-void pool_here_moved(struct pool *p);
-void pool_here_stop(struct pool *p);
+void pool_here_moved(struct read_pool *p);
+void pool_here_stop(struct read_pool *p);
 
 #endif

@@ -13,7 +13,7 @@
 #define LIMIT_MAX 10000
 #define FOUND_BYTES_MAX (4u << 20)
 
-struct search {
+struct change_search {
 	const struct visibility *who;
 	struct change_finder finder;
 	uint32_t group;
@@ -24,14 +24,14 @@ struct search {
 
 static const char *namespace_name(void *ctx, uint64_t id)
 {
-	struct search *s = ctx;
+	struct change_search *s = ctx;
 
 	if (s->group == 0)
 		return "(meta)";
 	return local_namespace_name(s->who->service, id, s->namespace) ? s->namespace : NULL;
 }
 
-static int search_entry(struct search *s, uint64_t index, struct err *e)
+static int search_entry(struct change_search *s, uint64_t index, struct err *e)
 {
 	struct wal_entry stored;
 	size_t n = 0;
@@ -48,7 +48,7 @@ static int search_entry(struct search *s, uint64_t index, struct err *e)
 	return rc;
 }
 
-static int search_entries(struct search *s, json_t **ret_result, struct err *e)
+static int search_entries(struct change_search *s, json_t **ret_result, struct err *e)
 {
 	uint64_t deadline_ms = clock_mono_ms() + SEARCH_MS, end = s->before;
 	char oldest[CLOCK_TEXT_BYTES] = "";
@@ -79,9 +79,9 @@ static int search_entries(struct search *s, json_t **ret_result, struct err *e)
 int change_search(const struct visibility *who, const json_t *query, json_t **ret_result,
 		  struct err *e)
 {
-	struct search s = {.who = who,
-			   .group = json_field_count32(query, "group"),
-			   .before = json_field_count(query, "before")};
+	struct change_search s = {.who = who,
+				  .group = json_field_count32(query, "group"),
+				  .before = json_field_count(query, "before")};
 	uint32_t limit = json_field_count32(query, "limit");
 
 	if (s.group >= who->service->groups_n || limit == 0 || limit > LIMIT_MAX)

@@ -14,14 +14,14 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-struct entry {
+struct proxy_entry {
 	json_t *report; /* NULL: unused */
 	uint64_t at_ms;
 };
 
 struct proxies {
 	pthread_mutex_t lock;
-	struct entry entries[PROXIES_MAX];
+	struct proxy_entry entries[PROXIES_MAX];
 };
 
 struct proxies *proxies_new(void)
@@ -38,11 +38,11 @@ static bool same(const json_t *a, const json_t *b, const char *key)
 	return json_equal(json_object_get(a, key), json_object_get(b, key));
 }
 
-static struct entry *entry_for(struct proxies *p, const json_t *report)
+static struct proxy_entry *entry_for(struct proxies *p, const json_t *report)
 {
-	struct entry *oldest = p->entries;
+	struct proxy_entry *oldest = p->entries;
 
-	for (struct entry *at = p->entries; at < p->entries + PROXIES_MAX; at++) {
+	for (struct proxy_entry *at = p->entries; at < p->entries + PROXIES_MAX; at++) {
 		if (same(at->report, report, "instance") && same(at->report, report, "name"))
 			return at;
 		if (at->at_ms < oldest->at_ms)
@@ -59,9 +59,9 @@ static bool remember(struct proxies *p, const char *user, struct slice body)
 		return false;
 	json_object_set_new(report, "name", json_string(user));
 	pthread_mutex_lock(&p->lock);
-	struct entry *entry = entry_for(p, report);
+	struct proxy_entry *entry = entry_for(p, report);
 	json_decref(entry->report);
-	*entry = (struct entry){report, clock_mono_ms()};
+	*entry = (struct proxy_entry){report, clock_mono_ms()};
 	pthread_mutex_unlock(&p->lock);
 	return true;
 }
@@ -74,7 +74,7 @@ void proxies_add_status(struct service *svc, json_t *status)
 
 	pthread_mutex_lock(&p->lock);
 	uint64_t now_ms = clock_mono_ms();
-	for (const struct entry *at = p->entries; at < p->entries + PROXIES_MAX; at++) {
+	for (const struct proxy_entry *at = p->entries; at < p->entries + PROXIES_MAX; at++) {
 		if (!at->report || now_ms - at->at_ms > PROXIES_KEEP_MS ||
 		    !users_find(svc->users, json_field_text(at->report, "name"), &user))
 			continue;

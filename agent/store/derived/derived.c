@@ -45,7 +45,7 @@ int derived_record(struct connection *c, struct err *e)
 }
 
 /* Lists objects and rebuilds them. Call rebuild_done() in any case. */
-static int rebuild(struct rebuild *r, struct connection *c, enum rebuild_scope scope,
+static int rebuild(struct derived_rebuild *r, struct connection *c, enum rebuild_scope scope,
 		   const char *name, struct err *e)
 {
 	int code = rebuild_list(r, c, scope, name, e);
@@ -53,7 +53,8 @@ static int rebuild(struct rebuild *r, struct connection *c, enum rebuild_scope s
 	return code ? code : rebuild_all(r, e);
 }
 
-static void log_rebuilt(const struct rebuild *r, uint64_t namespace, int64_t version, uint64_t ms)
+static void log_rebuilt(const struct derived_rebuild *r, uint64_t namespace, int64_t version,
+			uint64_t ms)
 {
 	char before[128] = "an unknown version";
 	size_t n = 0;
@@ -79,7 +80,7 @@ static void log_rebuilt(const struct rebuild *r, uint64_t namespace, int64_t ver
 }
 
 /* Rebuilds and writes the record, in a transaction. */
-static int renew(struct connection *c, struct rebuild *r, struct err *e)
+static int renew(struct connection *c, struct derived_rebuild *r, struct err *e)
 {
 	int code = connection_exec(c, "BEGIN IMMEDIATE", e);
 
@@ -102,7 +103,7 @@ int derived_open(struct connection *c, uint64_t namespace, bool resume, struct e
 	uint64_t began_ms = clock_mono_ms();
 	int64_t version = 0, recorded = 0;
 	bool internal = c->internal;
-	struct rebuild r;
+	struct derived_rebuild r;
 
 	pthread_once(&once, identify_libraries);
 	if (connection_int(c, "SELECT term " RECORD, 0, &recorded, e))
@@ -151,7 +152,7 @@ int derived_open_file(const char *path, const char *vfs, uint64_t namespace, cha
 int derived_rebuild(struct connection *c, struct err *e)
 {
 	bool internal = c->internal;
-	struct rebuild r;
+	struct derived_rebuild r;
 
 	c->internal = true;
 	int code = rebuild(&r, c, REBUILD_EVERY, NULL, e);
@@ -187,9 +188,9 @@ bool derived_is_new_index(struct connection *c, struct slice text)
 }
 
 static int suspend_or_rebuild(struct connection *c, const char *table,
-			      int (*work)(struct rebuild *r, struct err *e), struct err *e)
+			      int (*work)(struct derived_rebuild *r, struct err *e), struct err *e)
 {
-	struct rebuild r;
+	struct derived_rebuild r;
 	int code = rebuild_list(&r, c, REBUILD_EVERY, table, e);
 
 	if (!code)
@@ -219,7 +220,7 @@ int derived_force_step(struct connection *c, const char *table, sqlite3_stmt *st
 /* Creates the index without entries, marks it as suspended, and fills it. */
 static int force_index(struct connection *c, const char *empty, struct err *e)
 {
-	struct rebuild r = {0};
+	struct derived_rebuild r = {0};
 	char *name = NULL;
 
 	if (connection_exec(c, empty, e) ||
@@ -284,7 +285,7 @@ int derived_after_text(struct connection *c, struct slice text, struct err *e)
 {
 	char name[NAME_BYTES] = "";
 	bool internal = c->internal;
-	struct rebuild r;
+	struct derived_rebuild r;
 	size_t at = 0;
 
 	if (!token_is_word(token_next(text, &at), "REINDEX"))
@@ -331,7 +332,7 @@ static void log_suspended(const struct rebuild_object *o, uint64_t namespace)
 int derived_report(struct connection *c, uint64_t namespace, char *ret_name, struct err *e)
 {
 	bool internal = c->internal;
-	struct rebuild r;
+	struct derived_rebuild r;
 
 	c->internal = true;
 	int code = rebuild_list(&r, c, REBUILD_SUSPENDED, NULL, e);

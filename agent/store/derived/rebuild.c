@@ -54,7 +54,7 @@ static void object_done(struct rebuild_object *o)
 	buf_done(&o->declared);
 }
 
-static int add_if_derived(struct rebuild *r, sqlite3_stmt *row, struct err *e)
+static int add_if_derived(struct derived_rebuild *r, sqlite3_stmt *row, struct err *e)
 {
 	struct slice sql = value_of_column(row, 2).s;
 	struct rebuild_object o = {.name = own_sql_text(row, 0),
@@ -77,13 +77,13 @@ static int add_if_derived(struct rebuild *r, sqlite3_stmt *row, struct err *e)
 	return 0;
 }
 
-int rebuild_list(struct rebuild *r, struct connection *c, enum rebuild_scope scope,
+int rebuild_list(struct derived_rebuild *r, struct connection *c, enum rebuild_scope scope,
 		 const char *name, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
 	int code = own_sql_prepare(c, &stmt, e, OBJECTS, scopes[scope]);
 
-	*r = (struct rebuild){.c = c};
+	*r = (struct derived_rebuild){.c = c};
 	if (!code)
 		sqlite3_bind_text(stmt, 1, name, -1, SQLITE_STATIC);
 	while (!code && (code = own_sql_step(c, stmt, e)) == 1)
@@ -92,7 +92,7 @@ int rebuild_list(struct rebuild *r, struct connection *c, enum rebuild_scope sco
 	return code;
 }
 
-void rebuild_done(struct rebuild *r)
+void rebuild_done(struct derived_rebuild *r)
 {
 	while (r->n)
 		object_done(&r->objects[--r->n]);
@@ -270,7 +270,8 @@ static int hash_stored(struct connection *c, const char *table, uint64_t *ret_ha
 	return code;
 }
 
-static int suspend_indexes(struct rebuild *r, const struct rebuild_object *table, struct err *e)
+static int suspend_indexes(struct derived_rebuild *r, const struct rebuild_object *table,
+			   struct err *e)
 {
 	int code = 0;
 
@@ -282,7 +283,7 @@ static int suspend_indexes(struct rebuild *r, const struct rebuild_object *table
 	return code;
 }
 
-static int rebuild_table(struct rebuild *r, struct rebuild_object *o, struct err *e)
+static int rebuild_table(struct derived_rebuild *r, struct rebuild_object *o, struct err *e)
 {
 	uint64_t before = 0, after = 0;
 	int64_t constrained = 0;
@@ -323,8 +324,8 @@ static int swap_rules(struct connection *c, struct rules *rules, struct err *e)
 	return own_sql_run(c, e, "PRAGMA ignore_check_constraints=%d", (int)wanted.ignores_checks);
 }
 
-static int without_rules(struct rebuild *r, int (*work)(struct rebuild *r, struct err *e),
-			 struct err *e)
+static int without_rules(struct derived_rebuild *r,
+			 int (*work)(struct derived_rebuild *r, struct err *e), struct err *e)
 {
 	struct rules rules = {.ignores_checks = true};
 	struct err later;
@@ -338,7 +339,7 @@ static int without_rules(struct rebuild *r, int (*work)(struct rebuild *r, struc
 	return code ? code : restored;
 }
 
-static int suspend_each(struct rebuild *r, struct err *e)
+static int suspend_each(struct derived_rebuild *r, struct err *e)
 {
 	int code = suspend_indexes(r, NULL, e);
 
@@ -350,12 +351,12 @@ static int suspend_each(struct rebuild *r, struct err *e)
 	return code;
 }
 
-int rebuild_suspend_all(struct rebuild *r, struct err *e)
+int rebuild_suspend_all(struct derived_rebuild *r, struct err *e)
 {
 	return without_rules(r, suspend_each, e);
 }
 
-static int rebuild_each(struct rebuild *r, struct err *e)
+static int rebuild_each(struct derived_rebuild *r, struct err *e)
 {
 	int code = 0;
 
@@ -366,7 +367,7 @@ static int rebuild_each(struct rebuild *r, struct err *e)
 	return code;
 }
 
-int rebuild_all(struct rebuild *r, struct err *e)
+int rebuild_all(struct derived_rebuild *r, struct err *e)
 {
 	return without_rules(r, rebuild_each, e);
 }

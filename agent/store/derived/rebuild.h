@@ -20,7 +20,7 @@ struct rebuild_object {
 	char reason[160];
 };
 
-struct rebuild {
+struct derived_rebuild {
 	struct connection *c;
 	struct rebuild_object *objects; /* each table is followed by its indexes */
 	size_t n;
@@ -33,12 +33,12 @@ enum rebuild_scope {
 };
 
 /* `name` may be NULL. Call rebuild_done() also after a failure. */
-int rebuild_list(struct rebuild *r, struct connection *c, enum rebuild_scope scope,
+int rebuild_list(struct derived_rebuild *r, struct connection *c, enum rebuild_scope scope,
 		 const char *name, struct err *e);
-void rebuild_done(struct rebuild *r);
+void rebuild_done(struct derived_rebuild *r);
 
 /* Suspends the objects entirely, so that no row can make them fail. */
-int rebuild_suspend_all(struct rebuild *r, struct err *e);
-int rebuild_all(struct rebuild *r, struct err *e);
+int rebuild_suspend_all(struct derived_rebuild *r, struct err *e);
+int rebuild_all(struct derived_rebuild *r, struct err *e);
 
 #endif

@@ -5,7 +5,7 @@
 #include "common/sql_token.h"
 
 /* Reads the tokens outside of parentheses, and copies the text up to the current one. */
-struct copy {
+struct token_copier {
 	struct slice sql;
 	size_t at, end; /* after the current token; after the one before it */
 	size_t copied;
@@ -13,7 +13,7 @@ struct copy {
 	sqlite3_str *out;
 };
 
-static void advance(struct copy *c)
+static void advance(struct token_copier *c)
 {
 	c->end = c->at;
 	c->token = token_next(c->sql, &c->at);
@@ -23,19 +23,19 @@ static void advance(struct copy *c)
 		token_take_group(c->sql, &c->at);
 }
 
-static bool is(const struct copy *c, const char *word)
+static bool is(const struct token_copier *c, const char *word)
 {
 	return token_is_word(c->token, word);
 }
 
 /* Copies what precedes the current token. */
-static void flush(struct copy *c)
+static void flush(struct token_copier *c)
 {
 	sqlite3_str_append(c->out, (const char *)c->sql.p + c->copied, (int)(c->end - c->copied));
 	c->copied = c->end;
 }
 
-static void drop_token(struct copy *c)
+static void drop_token(struct token_copier *c)
 {
 	flush(c);
 	c->copied = c->at;
@@ -43,10 +43,11 @@ static void drop_token(struct copy *c)
 }
 
 /* Stops at the verb. */
-static struct copy begin(const struct statement *st)
+static struct token_copier begin(const struct statement *st)
 {
 	static const char *const verbs[] = {"INSERT", "REPLACE", "UPDATE", "DELETE", NULL};
-	struct copy c = {.sql = slice_str(sqlite3_sql(st->stmt)), .out = sqlite3_str_new(NULL)};
+	struct token_copier c = {.sql = slice_str(sqlite3_sql(st->stmt)),
+				 .out = sqlite3_str_new(NULL)};
 
 	do
 		advance(&c);
@@ -54,7 +55,7 @@ static struct copy begin(const struct statement *st)
 	return c;
 }
 
-static sqlite3_stmt *finish(struct schema *s, struct copy *c, bool valid)
+static sqlite3_stmt *finish(struct schema *s, struct token_copier *c, bool valid)
 {
 	sqlite3_stmt *stmt = NULL;
 	struct err ignored;
@@ -71,7 +72,7 @@ static sqlite3_stmt *finish(struct schema *s, struct copy *c, bool valid)
 
 sqlite3_stmt *duplicates_prepare_update(struct schema *s, const struct statement *st)
 {
-	struct copy c = begin(st);
+	struct token_copier c = begin(st);
 	bool updates = is(&c, "UPDATE");
 
 	advance(&c);
@@ -86,19 +87,19 @@ sqlite3_stmt *duplicates_prepare_update(struct schema *s, const struct statement
 
 /* --- INSERT --- */
 
-struct target {
+struct duplicate_target {
 	const struct schema_table *table;
 	struct record_table def;
 };
 
-static void put_column(sqlite3_str *out, const struct target *t, int column)
+static void put_column(sqlite3_str *out, const struct duplicate_target *t, int column)
 {
 	connection_append_name(out, column == RELATIONS_ROWID
 					    ? t->def.rowid_name
 					    : record_table_column(&t->def, (uint32_t)column));
 }
 
-static void put_report(sqlite3_str *out, const struct target *t, bool whole_row)
+static void put_report(sqlite3_str *out, const struct duplicate_target *t, bool whole_row)
 {
 	const struct schema_table *table = t->table;
 
@@ -111,7 +112,7 @@ static void put_report(sqlite3_str *out, const struct target *t, bool whole_row)
 }
 
 /* What follows DO, in place of NOTHING. */
-static void put_nothing(sqlite3_str *out, const struct target *t, bool whole_row)
+static void put_nothing(sqlite3_str *out, const struct duplicate_target *t, bool whole_row)
 {
 	int column = (int)t->def.columns_n - 1; /* any will do */
 
@@ -124,7 +125,7 @@ static void put_nothing(sqlite3_str *out, const struct target *t, bool whole_row
 }
 
 /* What follows ON CONFLICT, in place of a DO NOTHING that is the only clause. */
-static void put_any_key(sqlite3_str *out, const struct target *t)
+static void put_any_key(sqlite3_str *out, const struct duplicate_target *t)
 {
 	const struct relation_key *primary = relations_primary(t->table->relations);
 	bool splits = t->table->relations->secondary && (t->table->aliased || primary);
@@ -142,18 +143,18 @@ static void put_any_key(sqlite3_str *out, const struct target *t)
 	put_nothing(out, t, !splits);
 }
 
-static bool is_at_clause(const struct copy *c)
+static bool is_at_clause(const struct token_copier *c)
 {
 	return is(c, "ON") && (token_follows(c->sql, c->at, "CONFLICT (") ||
 			       token_follows(c->sql, c->at, "CONFLICT DO"));
 }
 
-static bool is_at_end(const struct copy *c)
+static bool is_at_end(const struct token_copier *c)
 {
 	return c->token.kind == TOKEN_END || is(c, "RETURNING") || is_at_clause(c);
 }
 
-static void rewrite_update(struct copy *c, const struct target *t)
+static void rewrite_update(struct token_copier *c, const struct duplicate_target *t)
 {
 	while (!is_at_end(c) && !is(c, "WHERE"))
 		advance(c);
@@ -171,7 +172,7 @@ static void rewrite_update(struct copy *c, const struct target *t)
 }
 
 /* Returns whether the clause applies to all keys. */
-static bool rewrite_clause(struct copy *c, const struct target *t, bool first)
+static bool rewrite_clause(struct token_copier *c, const struct duplicate_target *t, bool first)
 {
 	advance(c);
 	advance(c);
@@ -194,10 +195,10 @@ static bool rewrite_clause(struct copy *c, const struct target *t, bool first)
 
 /* `separator` precedes a new clause. */
 static sqlite3_stmt *prepare_insert(struct schema *s, const struct statement *st,
-				    const struct target *t, enum duplicates_form form,
+				    const struct duplicate_target *t, enum duplicates_form form,
 				    const char *separator)
 {
-	struct copy c = begin(st);
+	struct token_copier c = begin(st);
 	bool inserts = is(&c, "INSERT"), any_key = false, first = true;
 
 	advance(&c);
@@ -226,7 +227,7 @@ sqlite3_stmt *duplicates_prepare_insert(struct schema *s, const struct statement
 					enum duplicates_form form)
 {
 	struct schema_table *table = schema_table_in_use(s, st->inserts);
-	struct target t = {.table = table};
+	struct duplicate_target t = {.table = table};
 
 	if (!table || !table->relations ||
 	    !record_table_decode(buf_slice(&table->definition), &t.def))

@@ -128,7 +128,7 @@ int footprint_tables(struct schema *s, struct statement *st, struct err *e)
 {
 	struct footprint *f = st->footprint;
 	bool before = s->connection->internal;
-	struct program program;
+	struct footprint_program program;
 
 	if (f->explained)
 		return 0;

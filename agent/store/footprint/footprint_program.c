@@ -10,10 +10,10 @@
 
 #define TRIGGER_COMMENT "-- TRIGGER "
 
-struct reading {
+struct footprint_scan {
 	const struct schema *schema;
 	struct footprint *footprint;
-	struct program program;
+	struct footprint_program program;
 	uint64_t cursors;	   /* a bit for each that is open on a table or index of the file */
 	struct table_list *locked; /* for the tables that the current trigger reads; or NULL */
 	bool begun, in_trigger, failed;
@@ -26,7 +26,7 @@ static bool is_any(const char *opcode, const char *const *names)
 	return *names;
 }
 
-static void add_table(struct reading *r, const struct schema_object *o)
+static void add_table(struct footprint_scan *r, const struct schema_object *o)
 {
 	if (!r->footprint)
 		return;
@@ -35,7 +35,7 @@ static void add_table(struct reading *r, const struct schema_object *o)
 		r->failed |= !footprint_list_add(&r->footprint->trigger_tables, o->table);
 }
 
-static void open_cursor(struct reading *r, uint64_t cursor, int64_t root, bool writes)
+static void open_cursor(struct footprint_scan *r, uint64_t cursor, int64_t root, bool writes)
 {
 	for (size_t i = 0; i < r->schema->objects_n; i++) {
 		const struct schema_object *o = &r->schema->objects[i];
@@ -50,7 +50,7 @@ static void open_cursor(struct reading *r, uint64_t cursor, int64_t root, bool w
 }
 
 /* Triggers and the actions of foreign keys follow the main program. */
-static void begin_subprogram(struct reading *r, const char *comment)
+static void begin_subprogram(struct footprint_scan *r, const char *comment)
 {
 	struct footprint *f = r->footprint;
 	char *text = NULL;
@@ -77,7 +77,7 @@ static void begin_subprogram(struct reading *r, const char *comment)
 	sqlite3_free(text);
 }
 
-static void read_instruction(struct reading *r, const struct instruction *in)
+static void read_instruction(struct footprint_scan *r, const struct instruction *in)
 {
 	static const char *const opens[] = {"OpenRead", "OpenWrite", "ReopenIdx", NULL};
 	static const char *const loops[] = {"Next", "Prev", "Rewind", "Last", "Count", NULL};
@@ -102,7 +102,7 @@ static void read_instruction(struct reading *r, const struct instruction *in)
 
 static int visit(void *reading, const struct instruction *in, struct err *e)
 {
-	struct reading *r = reading;
+	struct footprint_scan *r = reading;
 
 	if (r->begun && in->address == 0)
 		begin_subprogram(r, in->p4);
@@ -112,9 +112,9 @@ static int visit(void *reading, const struct instruction *in, struct err *e)
 }
 
 int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
-		      struct program *ret_program, struct err *e)
+		      struct footprint_program *ret_program, struct err *e)
 {
-	struct reading r = {.schema = s, .footprint = f};
+	struct footprint_scan r = {.schema = s, .footprint = f};
 	int code = schema_load_objects(s, e);
 
 	if (!code)
@@ -126,7 +126,7 @@ int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
 int footprint_prepare_finder(struct schema *s, const char *sql, bool limits, struct finder *f,
 			     struct err *e)
 {
-	struct program program;
+	struct footprint_program program;
 	int code = connection_prepare(s->connection, sql, &f->stmt, e);
 
 	if (!code)

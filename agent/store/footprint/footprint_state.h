@@ -6,13 +6,13 @@
 #include "agent/store/footprint/footprint.h"
 #include "common/sql_token.h"
 
-struct program {
+struct footprint_program {
 	bool scans, aggregates, uses_index;
 };
 
 /* Reads the bytecode of a statement. Adds its tables to `f`, unless that is NULL. */
 int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
-		      struct program *ret_program, struct err *e);
+		      struct footprint_program *ret_program, struct err *e);
 /* Sets f->stmt, unless SQLite rejects the query, or it `limits` its rows but aggregates them. */
 int footprint_prepare_finder(struct schema *s, const char *sql, bool limits, struct finder *f,
 			     struct err *e);

@@ -14,19 +14,19 @@
 #define DEPTH_MAX 16
 #define NAME_BYTES 512
 
-struct word {
+struct text_word {
 	struct token token;
 	uint32_t after; /* the next word; for "(", the one after its ")" */
 	int param;	/* a parameter's number */
 };
 
-struct span {
+struct text_span {
 	uint32_t from, to;
 };
 
 /* One SELECT, UPDATE or DELETE. `order` has its keywords and includes LIMIT; the others do not. */
-struct core {
-	struct span all, list, tables, where, order;
+struct query_core {
+	struct text_span all, list, tables, where, order;
 	bool target, limited, grouped;
 	bool found; /* it has a finder */
 };
@@ -34,14 +34,14 @@ struct core {
 struct rewriting {
 	struct schema *schema;
 	struct footprint *footprint;
-	struct word *words; /* begins and ends with a TOKEN_END */
+	struct text_word *words; /* begins and ends with a TOKEN_END */
 	uint32_t n;
 	struct {
 		uint64_t name;
-		struct span text;
+		struct text_span text;
 	} ctes[CTES_MAX];
 	bool ctes_stay; /* they cannot be copied to the front of a finder */
-	struct core cores[CORES_MAX];
+	struct query_core cores[CORES_MAX];
 	uint32_t ctes_n, cores_n;
 	struct buf sql, key_columns;
 	struct record_table def; /* of the table that was added last */
@@ -112,8 +112,8 @@ static bool split(struct rewriting *w, sqlite3_stmt *stmt)
 	w->words = w->n <= WORDS_MAX ? calloc(w->n + 1, sizeof *w->words) : NULL;
 	at = 0;
 	for (uint32_t i = 1; w->words && i < w->n; i++) {
-		struct word *word = &w->words[i];
-		*word = (struct word){.token = token_next(sql, &at), .after = i + 1};
+		struct text_word *word = &w->words[i];
+		*word = (struct text_word){.token = token_next(sql, &at), .after = i + 1};
 		if (word->token.kind == TOKEN_PARAM) {
 			word->param = param_number(stmt, word->token, highest);
 			highest = word->param > highest ? word->param : highest;
@@ -140,7 +140,7 @@ static uint32_t end_of_cte(const struct rewriting *w, uint32_t at)
 	return is_subquery(w, at) ? w->words[at].after : 0;
 }
 
-static void add_cte(struct rewriting *w, struct span text)
+static void add_cte(struct rewriting *w, struct text_span text)
 {
 	uint64_t name = name_at(w, text.from);
 
@@ -152,7 +152,7 @@ static void add_cte(struct rewriting *w, struct span text)
 	w->ctes[w->ctes_n++].text = text;
 }
 
-static bool ends_core(const struct rewriting *w, uint32_t at, const struct core *c)
+static bool ends_core(const struct rewriting *w, uint32_t at, const struct query_core *c)
 {
 	static const char *const compounds[] = {"UNION", "EXCEPT", "INTERSECT", NULL};
 
@@ -161,17 +161,17 @@ static bool ends_core(const struct rewriting *w, uint32_t at, const struct core 
 	       (is(w, at, "ON") && is(w, at + 1, "CONFLICT"));
 }
 
-static void read_core(const struct rewriting *w, uint32_t at, struct core *c)
+static void read_core(const struct rewriting *w, uint32_t at, struct query_core *c)
 {
 	static const char *const compounds[] = {"UNION", "ALL", "EXCEPT", "INTERSECT", NULL};
 	static const char *const others[] = {"GROUP", "HAVING", "SET", "RETURNING", NULL};
-	struct span unused, *clause = is(w, at, "UPDATE") ? &c->tables : &c->list;
+	struct text_span unused, *clause = is(w, at, "UPDATE") ? &c->tables : &c->list;
 
-	*c = (struct core){.all.from = at, .target = !is(w, at, "SELECT")};
+	*c = (struct query_core){.all.from = at, .target = !is(w, at, "SELECT")};
 	c->grouped = is(w, at + 1, "DISTINCT") || is_any(w, at - 1, compounds);
 	clause->from = at += is(w, at + 1, "OR") ? 3 : 1;
 	for (; !ends_core(w, at, c); at = w->words[at].after) {
-		struct span *next = NULL;
+		struct text_span *next = NULL;
 		if (is(w, at, "FROM") && !is(w, at - 1, "DISTINCT"))
 			next = clause == &c->list ? &c->tables : &c->list; /* UPDATE … FROM */
 		else if (is(w, at, "WHERE"))
@@ -200,7 +200,7 @@ static bool read_cores(struct rewriting *w)
 		if (end_of_cte(w, at) && name_at(w, at)) {
 			if (w->ctes_n == CTES_MAX)
 				return false;
-			add_cte(w, (struct span){at, end_of_cte(w, at)});
+			add_cte(w, (struct text_span){at, end_of_cte(w, at)});
 		}
 		if (is(w, at, "SELECT") || is(w, at, "DELETE") ||
 		    (is(w, at, "UPDATE") && !is(w, at - 1, "DO"))) {
@@ -216,7 +216,7 @@ static bool read_cores(struct rewriting *w)
 /* --- a finder's text --- */
 
 /* Double quotes are replaced: around an unknown name they would silently make a string. */
-static void put(struct rewriting *w, struct buf *b, const char *before, struct span s)
+static void put(struct rewriting *w, struct buf *b, const char *before, struct text_span s)
 {
 	char name[NAME_BYTES];
 
@@ -253,7 +253,7 @@ static int add_table(struct rewriting *w, uint32_t name, uint32_t alias, struct 
 	}
 	uint32_t columns_n = table->rowid ? 1 : table->keys_n;
 	for (uint32_t i = 0; i < columns_n; i++) {
-		put(w, &w->key_columns, ",", (struct span){alias, alias + 1});
+		put(w, &w->key_columns, ",", (struct text_span){alias, alias + 1});
 		buf_put_text(&w->key_columns, ".");
 		buf_put_quoted(&w->key_columns, '`',
 			       table->rowid ? def.rowid_name
@@ -267,7 +267,8 @@ static int add_table(struct rewriting *w, uint32_t name, uint32_t alias, struct 
 
 /* Finds the tables of a FROM clause. Subqueries and common table expressions have their own cores.
  */
-static int add_tables(struct rewriting *w, struct span s, struct finder_keys *keys, struct err *e)
+static int add_tables(struct rewriting *w, struct text_span s, struct finder_keys *keys,
+		      struct err *e)
 {
 	static const char *const no_alias[] = {"JOIN",	"LEFT",	   "RIGHT",   "FULL",
 					       "INNER", "CROSS",   "NATURAL", "ON",
@@ -279,8 +280,8 @@ static int add_tables(struct rewriting *w, struct span s, struct finder_keys *ke
 		    is_subquery(w, at))
 			continue;
 		if (is_char(w, at, '(')) {
-			code = add_tables(w, (struct span){at + 1, w->words[at].after - 1}, keys,
-					  e);
+			code = add_tables(w, (struct text_span){at + 1, w->words[at].after - 1},
+					  keys, e);
 			continue;
 		}
 		at += is_char(w, at + 1, '.') ? 2 : 0;
@@ -291,7 +292,7 @@ static int add_tables(struct rewriting *w, struct span s, struct finder_keys *ke
 	return code;
 }
 
-static void put_ctes_for(struct rewriting *w, struct span s)
+static void put_ctes_for(struct rewriting *w, struct text_span s)
 {
 	while (s.from < s.to && !is_cte(w, s.from))
 		s.from++;
@@ -299,7 +300,7 @@ static void put_ctes_for(struct rewriting *w, struct span s)
 		put(w, &w->sql, i ? "," : "WITH ", w->ctes[i].text);
 }
 
-static void put_condition(struct rewriting *w, struct span where)
+static void put_condition(struct rewriting *w, struct text_span where)
 {
 	put(w, &w->sql, " AND(", where);
 	buf_put_text(&w->sql, where.to ? ")" : "");
@@ -307,8 +308,8 @@ static void put_condition(struct rewriting *w, struct span where)
 
 /* Sets f->stmt if it can. `limits`: with ORDER BY and LIMIT, and the columns that they may name.
  * `outer`: joined with the core that this one is correlated with; or NULL. */
-static int try_finder(struct rewriting *w, const struct core *c, bool limits,
-		      const struct core *outer, struct finder *f, struct err *e)
+static int try_finder(struct rewriting *w, const struct query_core *c, bool limits,
+		      const struct query_core *outer, struct finder *f, struct err *e)
 {
 	buf_clear(&w->sql);
 	w->unfit = false;
@@ -338,16 +339,17 @@ static int try_finder(struct rewriting *w, const struct core *c, bool limits,
 	return code;
 }
 
-static void add_equalities(const struct rewriting *w, struct span s, struct finder *f, int depth);
+static void add_equalities(const struct rewriting *w, struct text_span s, struct finder *f,
+			   int depth);
 
 /* "[table.]column = ?", or conditions in parentheses. */
-static void add_equality(const struct rewriting *w, struct span s, struct finder *f, int depth)
+static void add_equality(const struct rewriting *w, struct text_span s, struct finder *f, int depth)
 {
 	uint32_t at = s.from + (is_char(w, s.from + 1, '.') ? 2 : 0);
 	char name[NAME_BYTES];
 
 	if (is_char(w, s.from, '(') && w->words[s.from].after == s.to && !is_subquery(w, s.from))
-		add_equalities(w, (struct span){s.from + 1, s.to - 1}, f, depth + 1);
+		add_equalities(w, (struct text_span){s.from + 1, s.to - 1}, f, depth + 1);
 	if (at + 3 != s.to || !is_char(w, at + 1, '=') || !w->words[at + 2].param ||
 	    f->equalities_n == FINDER_EQUALITIES_MAX ||
 	    !token_name(w->words[at].token, false, name, sizeof name))
@@ -357,7 +359,8 @@ static void add_equality(const struct rewriting *w, struct span s, struct finder
 	f->equalities_n += f->equalities[f->equalities_n].column != RELATIONS_NO_COLUMN;
 }
 
-static void add_equalities(const struct rewriting *w, struct span s, struct finder *f, int depth)
+static void add_equalities(const struct rewriting *w, struct text_span s, struct finder *f,
+			   int depth)
 {
 	static const char *const no_conjunction[] = {"OR", "BETWEEN", "CASE", NULL};
 
@@ -366,25 +369,25 @@ static void add_equalities(const struct rewriting *w, struct span s, struct find
 			return;
 	for (uint32_t at = s.from; at < s.to; at = w->words[at].after) {
 		if (is(w, at, "AND")) {
-			add_equality(w, (struct span){s.from, at}, f, depth);
+			add_equality(w, (struct text_span){s.from, at}, f, depth);
 			s.from = at + 1;
 		}
 	}
 	add_equality(w, s, f, depth);
 }
 
-static bool contains(struct span s, uint32_t at)
+static bool contains(struct text_span s, uint32_t at)
 {
 	return s.from <= at && at < s.to;
 }
 
-static int make_finder(struct rewriting *w, struct core *c, struct finder *f, struct err *e)
+static int make_finder(struct rewriting *w, struct query_core *c, struct finder *f, struct err *e)
 {
 	bool exists = c->all.from > 2 && is(w, c->all.from - 2, "EXISTS");
-	const struct core *outer = NULL;
+	const struct query_core *outer = NULL;
 
 	*f = (struct finder){.role = c->target ? FINDER_TARGET : FINDER_SOURCE};
-	for (const struct core *other = w->cores; other < c; other++) {
+	for (const struct query_core *other = w->cores; other < c; other++) {
 		if (contains(other->all, c->all.from))
 			outer = other;
 		if (other->found && contains(other->where, c->all.from))

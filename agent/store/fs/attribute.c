@@ -6,7 +6,7 @@
 
 #define XATTR_LIST_MAX 65536 /* Linux's limit for all names together */
 
-static void set_owner(struct inode *i, const struct fs_op *op)
+static void set_owner(struct stored_inode *i, const struct fs_op *op)
 {
 	if (op->has & FS_HAS_UID)
 		i->a.uid = op->uid;
@@ -16,7 +16,7 @@ static void set_owner(struct inode *i, const struct fs_op *op)
 		i->a.mode = fs_without_setuid(i->a.mode);
 }
 
-static void set_times(struct fsdb_work *w, struct inode *i, const struct fs_op *op)
+static void set_times(struct fsdb_work *w, struct stored_inode *i, const struct fs_op *op)
 {
 	if (op->flags & FS_ATIME_NOW)
 		i->a.atime_ns = w->now_ns;
@@ -30,7 +30,7 @@ static void set_times(struct fsdb_work *w, struct inode *i, const struct fs_op *
 
 int attribute_set(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_inode_get(w, op->ino, &i);
 
 	if (!code && op->has & FS_HAS_LENGTH) {
@@ -54,7 +54,7 @@ int attribute_set(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *
 int attribute_x_get(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	sqlite3_stmt *stmt;
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_inode_get(w, op->ino, &i);
 
 	(void)reply;
@@ -85,14 +85,14 @@ static int names(struct fsdb_work *w, uint64_t ino)
 
 int attribute_x_list(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_inode_get(w, op->ino, &i);
 
 	(void)reply;
 	return code || !(i.a.flags & INODE_XATTRS) ? code : names(w, op->ino);
 }
 
-static int changed(struct fsdb_work *w, struct inode *i, struct fs_reply *reply)
+static int changed(struct fsdb_work *w, struct stored_inode *i, struct fs_reply *reply)
 {
 	i->a.ctime_ns = w->now_ns;
 	reply->has_attr = true;
@@ -112,7 +112,7 @@ static int check_room(struct fsdb_work *w, const struct fs_op *op)
 
 int attribute_x_set(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_inode_get(w, op->ino, &i);
 
 	if (code)
@@ -139,7 +139,7 @@ int attribute_x_set(struct fsdb_work *w, const struct fs_op *op, struct fs_reply
 
 int attribute_x_drop(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_inode_get(w, op->ino, &i);
 	int has = code ? code : fsdb_has(w, FSDB_XATTR_GET, WITH(num(op->ino), bytes(op->name)));
 

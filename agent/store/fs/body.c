@@ -10,12 +10,12 @@
 #define MAP_BYTES_MAX (1u << 20) /* of one answer */
 #define SMALL_MAP_BYTES_MAX 2048 /* about 64 pieces */
 
-struct piece {
+struct body_piece {
 	uint64_t offset, length, session, number, chunk_offset;
 };
 
 /* Adds `delta` to the chunk's reference count. */
-static int refer(struct fsdb_work *w, uint64_t ino, const struct piece *p, int delta)
+static int refer(struct fsdb_work *w, uint64_t ino, const struct body_piece *p, int delta)
 {
 	if (delta == 0)
 		return 0;
@@ -28,8 +28,8 @@ static int refer(struct fsdb_work *w, uint64_t ino, const struct piece *p, int d
 }
 
 /* Takes the bytes between `from` and `to` out of the piece. */
-static int cut(struct fsdb_work *w, struct inode *i, const struct piece *p, uint64_t from,
-	       uint64_t to)
+static int cut(struct fsdb_work *w, struct stored_inode *i, const struct body_piece *p,
+	       uint64_t from, uint64_t to)
 {
 	uint64_t ino = i->a.ino, end = p->offset + p->length;
 	bool head = p->offset<from, tail = end> to;
@@ -49,14 +49,14 @@ static int cut(struct fsdb_work *w, struct inode *i, const struct piece *p, uint
 }
 
 static int read_pieces(struct fsdb_work *w, uint64_t ino, uint64_t from, uint64_t to,
-		       struct piece *ret_pieces, unsigned *ret_n)
+		       struct body_piece *ret_pieces, unsigned *ret_n)
 {
 	sqlite3_stmt *stmt;
 	unsigned n = 0;
 	int got = fsdb_ask(w, FSDB_PIECES, &stmt, WITH(num(ino), num(from), num(to)));
 
 	for (; got > 0 && n < AT_ONCE; got = fsdb_next(w, stmt)) {
-		struct piece *p = &ret_pieces[n];
+		struct body_piece *p = &ret_pieces[n];
 		p->offset = (uint64_t)sqlite3_column_int64(stmt, 0);
 		p->length = (uint64_t)sqlite3_column_int64(stmt, 1);
 		p->session = (uint64_t)sqlite3_column_int64(stmt, 2);
@@ -71,9 +71,10 @@ static int read_pieces(struct fsdb_work *w, uint64_t ino, uint64_t from, uint64_
 }
 
 /* Punches a hole in a file without FS_INLINE; *left counts down, and at 0 it stops early. */
-static int clear(struct fsdb_work *w, struct inode *i, uint64_t from, uint64_t to, unsigned *left)
+static int clear(struct fsdb_work *w, struct stored_inode *i, uint64_t from, uint64_t to,
+		 unsigned *left)
 {
-	struct piece pieces[AT_ONCE];
+	struct body_piece pieces[AT_ONCE];
 	unsigned n = AT_ONCE;
 	int code = 0;
 
@@ -85,7 +86,7 @@ static int clear(struct fsdb_work *w, struct inode *i, uint64_t from, uint64_t t
 	return code;
 }
 
-static int clear_all(struct fsdb_work *w, struct inode *i, uint64_t from, uint64_t to)
+static int clear_all(struct fsdb_work *w, struct stored_inode *i, uint64_t from, uint64_t to)
 {
 	unsigned left = UINT32_MAX;
 
@@ -93,7 +94,7 @@ static int clear_all(struct fsdb_work *w, struct inode *i, uint64_t from, uint64
 }
 
 /* Replaces the bytes of a file whose old ones are gone, or that has FS_INLINE. */
-static int put_inline(struct fsdb_work *w, struct inode *i, struct slice data)
+static int put_inline(struct fsdb_work *w, struct stored_inode *i, struct slice data)
 {
 	int code = 0;
 
@@ -122,7 +123,7 @@ static int get_inline(struct fsdb_work *w, uint64_t ino, uint8_t *ret_bytes, siz
 }
 
 /* From now on the file may have pieces. */
-static int leave_inline(struct fsdb_work *w, struct inode *i)
+static int leave_inline(struct fsdb_work *w, struct stored_inode *i)
 {
 	bool has = i->a.flags & FS_INLINE && i->a.size;
 
@@ -134,8 +135,8 @@ static int leave_inline(struct fsdb_work *w, struct inode *i)
 }
 
 /* Sets `length` bytes from `offset` on to 0, within FS_INLINE_MAX, and the size. */
-static int change_inline(struct fsdb_work *w, struct inode *i, uint64_t offset, uint64_t length,
-			 uint64_t size)
+static int change_inline(struct fsdb_work *w, struct stored_inode *i, uint64_t offset,
+			 uint64_t length, uint64_t size)
 {
 	uint8_t content[FS_INLINE_MAX] = {0};
 	size_t n = 0;
@@ -147,7 +148,7 @@ static int change_inline(struct fsdb_work *w, struct inode *i, uint64_t offset, 
 	return put_inline(w, i, slice_of(content, size));
 }
 
-int body_resize(struct fsdb_work *w, struct inode *i, uint64_t size)
+int body_resize(struct fsdb_work *w, struct stored_inode *i, uint64_t size)
 {
 	int code = 0;
 
@@ -168,7 +169,7 @@ int body_resize(struct fsdb_work *w, struct inode *i, uint64_t size)
 	return code;
 }
 
-int body_drop(struct fsdb_work *w, struct inode *i, unsigned pieces_max, bool *ret_all)
+int body_drop(struct fsdb_work *w, struct stored_inode *i, unsigned pieces_max, bool *ret_all)
 {
 	int code = 0;
 
@@ -182,7 +183,7 @@ int body_drop(struct fsdb_work *w, struct inode *i, unsigned pieces_max, bool *r
 
 /* --- operations --- */
 
-static int get_file(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
+static int get_file(struct fsdb_work *w, uint64_t ino, struct stored_inode *ret_inode)
 {
 	int code = fsdb_inode_get(w, ino, ret_inode);
 
@@ -191,7 +192,7 @@ static int get_file(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
 	return S_ISREG(ret_inode->a.mode) ? 0 : S_ISDIR(ret_inode->a.mode) ? EISDIR : EINVAL;
 }
 
-static int finish(struct fsdb_work *w, const struct inode *i, struct fs_reply *reply)
+static int finish(struct fsdb_work *w, const struct stored_inode *i, struct fs_reply *reply)
 {
 	reply->has_attr = true;
 	reply->attr = fsdb_inode_attr(i);
@@ -247,7 +248,7 @@ static int map_pieces(struct fsdb_work *w, uint64_t ino, uint64_t from, uint64_t
 
 int body_map(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = get_file(w, op->ino, &i);
 
 	if (code)
@@ -263,7 +264,7 @@ int body_map(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply
 	return map_pieces(w, op->ino, op->offset, to, MAP_BYTES_MAX, &reply->more);
 }
 
-int body_map_small(struct fsdb_work *w, const struct inode *i, struct fs_reply *reply)
+int body_map_small(struct fsdb_work *w, const struct stored_inode *i, struct fs_reply *reply)
 {
 	bool more = false;
 	int code = 0;
@@ -300,7 +301,8 @@ static int check_pieces(struct fsdb_work *w, const struct fs_op *op, uint64_t *r
 }
 
 /* The offsets of the pieces count from `origin`. */
-static int put_pieces(struct fsdb_work *w, struct inode *i, struct slice data, uint64_t origin)
+static int put_pieces(struct fsdb_work *w, struct stored_inode *i, struct slice data,
+		      uint64_t origin)
 {
 	struct rd r = rd_of(data);
 	struct fs_piece p;
@@ -323,12 +325,12 @@ static int put_pieces(struct fsdb_work *w, struct inode *i, struct slice data, u
 }
 
 /* Makes the file empty, and its size 0. */
-static int empty(struct fsdb_work *w, struct inode *i)
+static int empty(struct fsdb_work *w, struct stored_inode *i)
 {
 	return i->a.size || i->a.stored ? body_resize(w, i, 0) : 0;
 }
 
-static int finish_write(struct fsdb_work *w, const struct fs_op *op, struct inode *i,
+static int finish_write(struct fsdb_work *w, const struct fs_op *op, struct stored_inode *i,
 			struct fs_reply *reply)
 {
 	fsdb_inode_touch(i, w->now_ns);
@@ -342,7 +344,7 @@ static int finish_write(struct fsdb_work *w, const struct fs_op *op, struct inod
 int body_write(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	bool whole = op->flags & FS_INLINE;
-	struct inode i;
+	struct stored_inode i;
 	uint64_t end = op->data.n;
 	int code = fsdb_session_check(w, op->session);
 
@@ -374,8 +376,8 @@ struct patch {
 };
 
 /* A file without FS_INLINE gets a piece of session 0. */
-static int patch_range(struct fsdb_work *w, struct inode *i, struct patch *p, uint64_t offset,
-		       struct slice data)
+static int patch_range(struct fsdb_work *w, struct stored_inode *i, struct patch *p,
+		       uint64_t offset, struct slice data)
 {
 	uint64_t ino = i->a.ino, end = offset + data.n;
 
@@ -396,7 +398,7 @@ static int patch_range(struct fsdb_work *w, struct inode *i, struct patch *p, ui
 				   num(offset)));
 }
 
-static int patch_end(struct fsdb_work *w, struct inode *i, const struct patch *p)
+static int patch_end(struct fsdb_work *w, struct stored_inode *i, const struct patch *p)
 {
 	struct slice content = slice_of(p->content, p->n);
 
@@ -405,7 +407,7 @@ static int patch_end(struct fsdb_work *w, struct inode *i, const struct patch *p
 		       : fsdb_do(w, FSDB_INLINE_SET, WITH(num(i->a.ino), bytes(content)));
 }
 
-static int patch_begin(struct fsdb_work *w, const struct inode *i, struct patch *ret_patch)
+static int patch_begin(struct fsdb_work *w, const struct stored_inode *i, struct patch *ret_patch)
 {
 	ret_patch->n = 0;
 	return i->a.stored ? get_inline(w, i->a.ino, ret_patch->content, &ret_patch->n) : 0;
@@ -415,7 +417,7 @@ int body_patch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *rep
 {
 	struct rd r = rd_of(op->data), checked = r;
 	struct patch p;
-	struct inode i;
+	struct stored_inode i;
 	struct slice data;
 	uint64_t offset;
 	int code = fsdb_session_check(w, op->session);
@@ -434,7 +436,7 @@ int body_patch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *rep
 	return code ? code : finish_write(w, op, &i, reply);
 }
 
-static int append_bytes(struct fsdb_work *w, struct inode *i, struct slice data)
+static int append_bytes(struct fsdb_work *w, struct stored_inode *i, struct slice data)
 {
 	struct patch p;
 
@@ -446,7 +448,7 @@ static int append_bytes(struct fsdb_work *w, struct inode *i, struct slice data)
 	return code ? code : patch_end(w, i, &p);
 }
 
-static int append_pieces(struct fsdb_work *w, const struct fs_op *op, struct inode *i)
+static int append_pieces(struct fsdb_work *w, const struct fs_op *op, struct stored_inode *i)
 {
 	uint64_t length = 0;
 	int code = check_pieces(w, op, &length);
@@ -458,7 +460,7 @@ static int append_pieces(struct fsdb_work *w, const struct fs_op *op, struct ino
 
 int body_append(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = op->data.n ? fsdb_session_check(w, op->session) : EINVAL;
 
 	if (code || (code = get_file(w, op->ino, &i)))
@@ -473,7 +475,7 @@ int body_append(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *re
 
 int body_punch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = get_file(w, op->ino, &i);
 
 	if (code)
@@ -490,7 +492,7 @@ int body_punch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *rep
 
 int body_grow(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = get_file(w, op->ino, &i);
 
 	if (!code && op->length > i.a.size) {

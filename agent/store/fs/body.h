@@ -24,10 +24,10 @@ int body_punch(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *rep
 int body_grow(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
 /* For FS_WITH_MAP: adds the file's whole map to the reply, unless it has many pieces. */
-int body_map_small(struct fsdb_work *w, const struct inode *i, struct fs_reply *reply);
+int body_map_small(struct fsdb_work *w, const struct stored_inode *i, struct fs_reply *reply);
 /* Truncates or extends a file. EFBIG. */
-int body_resize(struct fsdb_work *w, struct inode *i, uint64_t size);
+int body_resize(struct fsdb_work *w, struct stored_inode *i, uint64_t size);
 /* Deletes the contents, up to pieces_max pieces. *ret_all: nothing is left. */
-int body_drop(struct fsdb_work *w, struct inode *i, unsigned pieces_max, bool *ret_all);
+int body_drop(struct fsdb_work *w, struct stored_inode *i, unsigned pieces_max, bool *ret_all);
 
 #endif

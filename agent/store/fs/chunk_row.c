@@ -13,7 +13,7 @@
 #define LIST_MAX 5000
 #define COPIES_TEXT_MAX (FS_COPIES_MAX * 12)
 
-struct row {
+struct chunk_record {
 	uint32_t length, sum;
 	int64_t refs, since_ns;
 	struct chunk_copies copies;
@@ -66,7 +66,7 @@ static bool set_copy(struct chunk_copies *c, uint32_t node, enum fs_copy_state s
 }
 
 /* 1: there is such a row; 0; or an error. */
-static int get(struct fsdb_work *w, uint64_t session, uint64_t number, struct row *ret_row)
+static int get(struct fsdb_work *w, uint64_t session, uint64_t number, struct chunk_record *ret_row)
 {
 	sqlite3_stmt *stmt;
 	int got = fsdb_ask(w, FSDB_CHUNK_GET, &stmt, WITH(num(session), num(number)));
@@ -112,7 +112,7 @@ static bool has_staying_copy(const struct fs_piece *p)
 
 int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_piece *p)
 {
-	struct row row;
+	struct chunk_record row;
 	int64_t limit_ns;
 	int got = get(w, p->session, p->number, &row);
 
@@ -200,7 +200,7 @@ struct judge {
 static int judge(struct fsdb_work *w, const struct judge *j, uint64_t session, uint64_t number,
 		 enum fs_chunk_state *ret_state)
 {
-	struct row row;
+	struct chunk_record row;
 	int got = get(w, session, number, &row);
 
 	*ret_state = FS_CHUNK_KEEP;
@@ -293,7 +293,7 @@ int chunk_row_copy(struct fsdb_work *w, const struct fs_op *op, struct fs_reply 
 	struct rd r = rd_of(op->data), checked = r;
 	int64_t wanted = 0;
 	struct fs_copy c;
-	struct row row;
+	struct chunk_record row;
 	int got = 0, code = op->flags & FS_SPARE ? fsdb_super(w, FSDB_COPIES, &wanted) : 0;
 
 	if (code)
@@ -322,7 +322,7 @@ int chunk_row_forget(struct fsdb_work *w, const struct fs_op *op, struct fs_repl
 {
 	struct rd r = rd_of(op->data), checked = r;
 	uint64_t session, number;
-	struct row row;
+	struct chunk_record row;
 	int got = 0;
 
 	(void)reply;

@@ -20,16 +20,16 @@ struct threshold {
 };
 static const struct threshold idle_file = {3, 256 << 10, 25}, active_file = {256, 16 << 10, 100};
 
-struct fragment {
+struct piece_fragment {
 	struct fs_piece piece;
 	uint64_t refs;	      /* pieces in its chunk */
 	uint64_t waste_bytes; /* its share of the chunk's unused bytes */
 };
 
 /* Consecutive pieces of one file. */
-struct page {
-	struct fragment all[ROWS_MAX];
-	struct fragment *by_chunk[ROWS_MAX];
+struct piece_page {
+	struct piece_fragment all[ROWS_MAX];
+	struct piece_fragment *by_chunk[ROWS_MAX];
 	size_t n;
 	uint64_t next; /* offset of the following page; 0: there is none */
 };
@@ -37,7 +37,7 @@ struct page {
 /* --- FS_FRAGMENTS --- */
 
 /* Leaves out pieces that have no good copy to read, which includes those of session 0. */
-static int read_page(struct fsdb_work *w, uint64_t ino, uint64_t offset, struct page *page)
+static int read_page(struct fsdb_work *w, uint64_t ino, uint64_t offset, struct piece_page *page)
 {
 	const struct fs_op op = {.verb = FS_MAP, .ino = ino, .offset = offset};
 	struct fs_reply map = {0};
@@ -46,7 +46,7 @@ static int read_page(struct fsdb_work *w, uint64_t ino, uint64_t offset, struct 
 	struct rd r = rd_of(buf_slice(w->data));
 
 	for (page->n = 0; page->n < ROWS_MAX && fs_piece_next(&r, &p);) {
-		page->all[page->n] = (struct fragment){.piece = p};
+		page->all[page->n] = (struct piece_fragment){.piece = p};
 		page->by_chunk[page->n] = &page->all[page->n];
 		page->n += p.nodes_n > 0;
 	}
@@ -57,8 +57,8 @@ static int read_page(struct fsdb_work *w, uint64_t ino, uint64_t offset, struct 
 
 static int compare_chunks(const void *x, const void *y)
 {
-	const struct fs_piece *a = &(*(struct fragment *const *)x)->piece;
-	const struct fs_piece *b = &(*(struct fragment *const *)y)->piece;
+	const struct fs_piece *a = &(*(struct piece_fragment *const *)x)->piece;
+	const struct fs_piece *b = &(*(struct piece_fragment *const *)y)->piece;
 
 	if (a->session != b->session)
 		return a->session < b->session ? -1 : 1;
@@ -66,9 +66,9 @@ static int compare_chunks(const void *x, const void *y)
 }
 
 /* A chunk that also has pieces outside the page counts as fully used. */
-static int count_waste(struct fsdb_work *w, struct page *page)
+static int count_waste(struct fsdb_work *w, struct piece_page *page)
 {
-	struct fragment **f = page->by_chunk;
+	struct piece_fragment **f = page->by_chunk;
 
 	qsort(f, page->n, sizeof *f, compare_chunks);
 	for (size_t first = 0, end = 0; first < page->n; first = end) {
@@ -93,7 +93,7 @@ static int count_waste(struct fsdb_work *w, struct page *page)
 }
 
 /* Returns how many of the n pieces form the next group. */
-static size_t group_size(const struct fragment *f, size_t n)
+static size_t group_size(const struct piece_fragment *f, size_t n)
 {
 	uint64_t bytes = 0;
 	size_t i = 0;
@@ -105,7 +105,7 @@ static size_t group_size(const struct fragment *f, size_t n)
 
 /* Removes the pieces that are too large to be copied for the sake of the others. Returns how many
  * remain. */
-static size_t spare_large_pieces(struct fragment *f, size_t n, const struct threshold *t)
+static size_t spare_large_pieces(struct piece_fragment *f, size_t n, const struct threshold *t)
 {
 	while (n > 0) {
 		uint64_t bytes = 0;
@@ -122,7 +122,7 @@ static size_t spare_large_pieces(struct fragment *f, size_t n, const struct thre
 	return n;
 }
 
-static bool is_worth_rewriting(const struct fragment *f, size_t n, const struct threshold *t)
+static bool is_worth_rewriting(const struct piece_fragment *f, size_t n, const struct threshold *t)
 {
 	uint64_t bytes = 0, waste_bytes = 0, joined = 0, chunks = 0;
 
@@ -140,10 +140,10 @@ static bool is_worth_rewriting(const struct fragment *f, size_t n, const struct 
 
 /* Puts the first group of the page that is worth rewriting into `pieces`. Returns the offset at
  * which the search continues, or 0 if it has reached the end of the file. */
-static uint64_t find_group(struct page *page, const struct threshold *t, struct buf *pieces)
+static uint64_t find_group(struct piece_page *page, const struct threshold *t, struct buf *pieces)
 {
 	for (size_t at = 0, size; at < page->n; at += size) {
-		struct fragment *f = &page->all[at];
+		struct piece_fragment *f = &page->all[at];
 		size = group_size(f, page->n - at);
 		if (page->next && at > 0 && at + size == page->n) /* it may be incomplete */
 			return f->piece.offset;
@@ -158,11 +158,11 @@ static uint64_t find_group(struct page *page, const struct threshold *t, struct 
 	return page->next;
 }
 
-static int search(struct fsdb_work *w, const struct fs_op *op, struct page *page,
+static int search(struct fsdb_work *w, const struct fs_op *op, struct piece_page *page,
 		  struct fs_reply *reply)
 {
 	sqlite3_stmt *stmt;
-	struct inode i;
+	struct stored_inode i;
 	size_t rows = 0;
 	int code = 0, got = fsdb_ask(w, FSDB_INODES, &stmt, WITH(num(op->ino)));
 
@@ -195,7 +195,7 @@ static int search(struct fsdb_work *w, const struct fs_op *op, struct page *page
 
 int compaction_find(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct page *page = malloc(sizeof *page);
+	struct piece_page *page = malloc(sizeof *page);
 	int code = page ? search(w, op, page, reply)
 			: err_set(w->e, ERR_NOMEM, "no memory to look for fragmented files");
 

@@ -2,16 +2,16 @@
 
 #include <stdatomic.h>
 
-static const struct holders *_Atomic current;
+static const struct chunk_holders *_Atomic current;
 
-void holders_set(const struct holders *h)
+void holders_set(const struct chunk_holders *h)
 {
 	atomic_store(&current, h);
 }
 
 enum holder_state holders_state(uint32_t node)
 {
-	const struct holders *h = atomic_load(&current);
+	const struct chunk_holders *h = atomic_load(&current);
 
 	return h ? h->state(h->ctx, node) : HOLDER_MEMBER;
 }

@@ -18,13 +18,13 @@ enum holder_state {
 	HOLDER_REMOVED, /* both: no new chunk may rely on it, and its copies do not count */
 };
 
-struct holders {
+struct chunk_holders {
 	enum holder_state (*state)(void *ctx, uint32_t node);
 	void *ctx;
 };
 
 /* `h` must exist until the process ends. */
-void holders_set(const struct holders *h);
+void holders_set(const struct chunk_holders *h);
 enum holder_state holders_state(uint32_t node);
 /* Whether good copies on this node count. Every report of missing and lost chunks follows this. */
 bool holders_count(uint32_t node);

@@ -7,7 +7,7 @@
 
 #define BURY_PIECES 4096 /* deleted at once; more take several requests */
 
-void fsdb_inode_read(sqlite3_stmt *stmt, int at, struct inode *ret_inode)
+void fsdb_inode_read(sqlite3_stmt *stmt, int at, struct stored_inode *ret_inode)
 {
 	struct fs_attr *a = &ret_inode->a;
 
@@ -28,7 +28,7 @@ void fsdb_inode_read(sqlite3_stmt *stmt, int at, struct inode *ret_inode)
 }
 
 /* Returns dead ones too. */
-static int get(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
+static int get(struct fsdb_work *w, uint64_t ino, struct stored_inode *ret_inode)
 {
 	sqlite3_stmt *stmt;
 	int got = fsdb_ask(w, FSDB_INODE_GET, &stmt, WITH(num(ino)));
@@ -46,21 +46,21 @@ static int get(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
 	return 0;
 }
 
-int fsdb_inode_get(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
+int fsdb_inode_get(struct fsdb_work *w, uint64_t ino, struct stored_inode *ret_inode)
 {
 	int code = get(w, ino, ret_inode);
 
 	return code ? code : ret_inode->a.flags & INODE_DEAD ? ENOENT : 0;
 }
 
-int fsdb_inode_get_dir(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
+int fsdb_inode_get_dir(struct fsdb_work *w, uint64_t ino, struct stored_inode *ret_inode)
 {
 	int code = fsdb_inode_get(w, ino, ret_inode);
 
 	return code ? code : S_ISDIR(ret_inode->a.mode) ? 0 : ENOTDIR;
 }
 
-int fsdb_inode_add(struct fsdb_work *w, const struct inode *i, struct slice target)
+int fsdb_inode_add(struct fsdb_work *w, const struct stored_inode *i, struct slice target)
 {
 	const struct fs_attr *a = &i->a;
 
@@ -72,7 +72,7 @@ int fsdb_inode_add(struct fsdb_work *w, const struct inode *i, struct slice targ
 			    target.n ? bytes(target) : value_null()));
 }
 
-int fsdb_inode_set(struct fsdb_work *w, const struct inode *i)
+int fsdb_inode_set(struct fsdb_work *w, const struct stored_inode *i)
 {
 	const struct fs_attr *a = &i->a;
 
@@ -104,7 +104,7 @@ int fsdb_inode_number(struct fsdb_work *w, uint64_t wanted, uint64_t *ret_ino)
 }
 
 /* Deletes an unlinked inode. One with many pieces is only marked, for fsdb_inode_bury. */
-static int end(struct fsdb_work *w, struct inode *i)
+static int end(struct fsdb_work *w, struct stored_inode *i)
 {
 	bool all = true;
 	int code = S_ISREG(i->a.mode) ? body_drop(w, i, BURY_PIECES, &all) : 0;
@@ -120,7 +120,7 @@ static int end(struct fsdb_work *w, struct inode *i)
 	return code ? code : fsdb_do(w, FSDB_HOLD, WITH(num(i->a.ino), num(0)));
 }
 
-int fsdb_inode_unlink(struct fsdb_work *w, struct inode *i, uint64_t holder)
+int fsdb_inode_unlink(struct fsdb_work *w, struct stored_inode *i, uint64_t holder)
 {
 	int code = holder ? fsdb_do(w, FSDB_HOLD, WITH(num(i->a.ino), num(holder))) : 0;
 
@@ -138,7 +138,7 @@ int fsdb_inode_unlink(struct fsdb_work *w, struct inode *i, uint64_t holder)
 
 int fsdb_inode_let_go(struct fsdb_work *w, uint64_t ino, uint64_t session)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_do(w, FSDB_HELD_DROP, WITH(num(ino), num(session)));
 	int held = code ? code : fsdb_has(w, FSDB_HELD, WITH(num(ino)));
 
@@ -159,14 +159,14 @@ int fsdb_inode_bury(struct fsdb_work *w)
 		return got;
 	uint64_t ino = (uint64_t)sqlite3_column_int64(stmt, 0);
 	fsdb_end(stmt);
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_do(w, FSDB_HELD_DROP, WITH(num(ino), num(0)));
 	if (!code)
 		code = get(w, ino, &i);
 	return code ? code : end(w, &i);
 }
 
-struct fs_attr fsdb_inode_attr(const struct inode *i)
+struct fs_attr fsdb_inode_attr(const struct stored_inode *i)
 {
 	struct fs_attr a = i->a;
 

@@ -8,12 +8,12 @@
 #define AT_ONCE 64
 #define SEARCH_WAITS_MAX 1000
 
-struct range {
+struct lock_range {
 	uint64_t start, stop; /* the last byte */
 	bool exclusive;
 };
 
-static int get_range(const struct fs_op *op, struct range *ret)
+static int get_range(const struct fs_op *op, struct lock_range *ret)
 {
 	bool whole = op->flags & FS_FLOCK;
 
@@ -30,7 +30,7 @@ static int get_range(const struct fs_op *op, struct range *ret)
 }
 
 /* Finds the first lock of any owner that overlaps the range; returns as fsdb_ask. */
-static int first_lock(struct fsdb_work *w, const struct fs_op *op, const struct range *r,
+static int first_lock(struct fsdb_work *w, const struct fs_op *op, const struct lock_range *r,
 		      sqlite3_stmt **ret_stmt)
 {
 	return fsdb_ask(
@@ -44,15 +44,15 @@ static bool is_own(sqlite3_stmt *stmt, const struct fs_op *op)
 	       (uint64_t)sqlite3_column_int64(stmt, 1) == op->number;
 }
 
-static struct range range_of(sqlite3_stmt *stmt)
+static struct lock_range range_of(sqlite3_stmt *stmt)
 {
-	return (struct range){(uint64_t)sqlite3_column_int64(stmt, 2),
-			      (uint64_t)sqlite3_column_int64(stmt, 3),
-			      sqlite3_column_int64(stmt, 4) != 0};
+	return (struct lock_range){(uint64_t)sqlite3_column_int64(stmt, 2),
+				   (uint64_t)sqlite3_column_int64(stmt, 3),
+				   sqlite3_column_int64(stmt, 4) != 0};
 }
 
 /* EAGAIN: another owner holds a conflicting lock, which is stored in *ret_lock. */
-static int check_others(struct fsdb_work *w, const struct fs_op *op, const struct range *r,
+static int check_others(struct fsdb_work *w, const struct fs_op *op, const struct lock_range *r,
 			struct fs_lock *ret_lock)
 {
 	sqlite3_stmt *stmt;
@@ -62,7 +62,7 @@ static int check_others(struct fsdb_work *w, const struct fs_op *op, const struc
 		got = fsdb_next(w, stmt);
 	if (got <= 0)
 		return got;
-	struct range k = range_of(stmt);
+	struct lock_range k = range_of(stmt);
 	*ret_lock = (struct fs_lock){.session = (uint64_t)sqlite3_column_int64(stmt, 0),
 				     .owner = (uint64_t)sqlite3_column_int64(stmt, 1),
 				     .offset = k.start,
@@ -73,8 +73,8 @@ static int check_others(struct fsdb_work *w, const struct fs_op *op, const struc
 }
 
 /* Reads the owner's locks that touch the range, at most AT_ONCE. */
-static int read_own(struct fsdb_work *w, const struct fs_op *op, const struct range *r,
-		    struct range *ret_locks, unsigned *ret_n)
+static int read_own(struct fsdb_work *w, const struct fs_op *op, const struct lock_range *r,
+		    struct lock_range *ret_locks, unsigned *ret_n)
 {
 	sqlite3_stmt *stmt;
 	unsigned n = 0;
@@ -92,7 +92,7 @@ static int read_own(struct fsdb_work *w, const struct fs_op *op, const struct ra
 
 static int test(struct fsdb_work *w, const struct fs_op *op, struct fs_lock *ret_lock)
 {
-	struct range r;
+	struct lock_range r;
 	int code = get_range(op, &r);
 
 	return code || op->mode == F_UNLCK ? code : check_others(w, op, &r, ret_lock);
@@ -134,16 +134,16 @@ static int add(struct fsdb_work *w, const struct fs_op *op, uint64_t start, uint
 }
 
 /* Takes the range out of the owner's locks. */
-static int release(struct fsdb_work *w, const struct fs_op *op, const struct range *r)
+static int release(struct fsdb_work *w, const struct fs_op *op, const struct lock_range *r)
 {
-	struct range locks[AT_ONCE];
+	struct lock_range locks[AT_ONCE];
 	unsigned n = AT_ONCE;
 	int code = 0;
 
 	while (!code && n == AT_ONCE) {
 		code = read_own(w, op, r, locks, &n);
 		for (unsigned i = 0; i < n && !code; i++) {
-			const struct range *k = &locks[i];
+			const struct lock_range *k = &locks[i];
 			code = drop(w, op, k->start);
 			if (!code && k->start < r->start)
 				code = add(w, op, k->start, r->start - 1, k->exclusive);
@@ -155,15 +155,15 @@ static int release(struct fsdb_work *w, const struct fs_op *op, const struct ran
 }
 
 /* Extends the range over the owner's locks of the same kind that overlap or adjoin it. */
-static int merge(struct fsdb_work *w, const struct fs_op *op, struct range *r)
+static int merge(struct fsdb_work *w, const struct fs_op *op, struct lock_range *r)
 {
-	struct range near = {.start = r->start - (r->start > 0),
-			     .stop = r->stop + (r->stop < INT64_MAX)};
+	struct lock_range near = {.start = r->start - (r->start > 0),
+				  .stop = r->stop + (r->stop < INT64_MAX)};
 	sqlite3_stmt *stmt;
 	int got = first_lock(w, op, &near, &stmt);
 
 	for (; got > 0; got = fsdb_next(w, stmt)) {
-		struct range k = range_of(stmt);
+		struct lock_range k = range_of(stmt);
 		if (!is_own(stmt, op) || k.exclusive != r->exclusive)
 			continue;
 		r->start = k.start < r->start ? k.start : r->start;
@@ -172,7 +172,7 @@ static int merge(struct fsdb_work *w, const struct fs_op *op, struct range *r)
 	return got;
 }
 
-static int stop_waiting(struct fsdb_work *w, const struct fs_op *op, const struct range *r)
+static int stop_waiting(struct fsdb_work *w, const struct fs_op *op, const struct lock_range *r)
 {
 	return fsdb_do(
 		w, FSDB_WAIT_DROP,
@@ -182,7 +182,7 @@ static int stop_waiting(struct fsdb_work *w, const struct fs_op *op, const struc
 int lock_change(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	struct fs_lock other;
-	struct range r;
+	struct lock_range r;
 	int code = get_range(op, &r);
 
 	(void)reply;
@@ -202,7 +202,7 @@ int lock_change(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *re
 
 int lock_wait(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct range r;
+	struct lock_range r;
 	int code = op->flags & FS_FLOCK ? EINVAL : get_range(op, &r);
 
 	(void)reply;

@@ -65,26 +65,26 @@ int quota_finish(struct fsdb_work *w)
 
 /* --- the cost of changed rows; FSDB_COUNT_USED is the same in SQL --- */
 
-struct change {
+struct quota_change {
 	const struct fsdb_quota *quota;
 	int64_t bytes;
 	struct buf chunks; /* ids of the new ones */
 };
 
 /* A row before or after a change. */
-struct row {
+struct quota_row {
 	sqlite3 *db;
 	int (*get)(sqlite3 *db, int column, sqlite3_value **ret_value);
 };
 
-static int64_t number(struct row r, int column)
+static int64_t number(struct quota_row r, int column)
 {
 	sqlite3_value *v = NULL;
 
 	return r.get(r.db, column, &v) == SQLITE_OK ? sqlite3_value_int64(v) : 0;
 }
 
-static int64_t length(struct row r, int column)
+static int64_t length(struct quota_row r, int column)
 {
 	sqlite3_value *v = NULL;
 
@@ -92,7 +92,7 @@ static int64_t length(struct row r, int column)
 }
 
 /* Column numbers follow schema/fs_format.h. */
-static int64_t cost(const struct fsdb_quota *q, const char *table, struct row r)
+static int64_t cost(const struct fsdb_quota *q, const char *table, struct quota_row r)
 {
 	if (strcmp(table, "fs_inode") == 0)
 		return FILE_ROW_BYTES + length(r, 14);
@@ -112,8 +112,9 @@ static int64_t cost(const struct fsdb_quota *q, const char *table, struct row r)
 
 static void on_row(void *ctx, sqlite3 *db, int op, const char *table)
 {
-	const struct row before = {db, sqlite3_preupdate_old}, after = {db, sqlite3_preupdate_new};
-	struct change *c = ctx;
+	const struct quota_row before = {db, sqlite3_preupdate_old},
+			       after = {db, sqlite3_preupdate_new};
+	struct quota_change *c = ctx;
 
 	if (op != SQLITE_INSERT)
 		c->bytes -= cost(c->quota, table, before);
@@ -138,7 +139,7 @@ static int run_limited(struct fsdb_work *w, struct capture *k, quota_verb *verb,
 		       const struct fs_op *op, struct fs_reply *reply)
 {
 	struct capture_mark mark = capture_mark(k);
-	struct change c = {.quota = &w->quota};
+	struct quota_change c = {.quota = &w->quota};
 	int code = fsdb_do(w, FSDB_SAVEPOINT, WITH_NOTHING);
 
 	if (code)

@@ -103,16 +103,16 @@ static int make_tables(struct run *run, struct err *e)
 
 static int fill(struct fsdb_work *w, const struct fs_op *op)
 {
-	struct inode root = {.a = {.ino = FS_ROOT,
-				   .mode = S_IFDIR | (op->mode & 07777),
-				   .uid = op->uid,
-				   .gid = op->gid,
-				   .nlink = 2,
-				   .generation = 1,
-				   .parent = FS_ROOT,
-				   .atime_ns = w->now_ns,
-				   .mtime_ns = w->now_ns,
-				   .ctime_ns = w->now_ns}};
+	struct stored_inode root = {.a = {.ino = FS_ROOT,
+					  .mode = S_IFDIR | (op->mode & 07777),
+					  .uid = op->uid,
+					  .gid = op->gid,
+					  .nlink = 2,
+					  .generation = 1,
+					  .parent = FS_ROOT,
+					  .atime_ns = w->now_ns,
+					  .mtime_ns = w->now_ns,
+					  .ctime_ns = w->now_ns}};
 	int64_t values[] = {
 		[FSDB_FORMAT] = 1,
 		[FSDB_COPIES] = op->length ? (int64_t)op->length : 2,
@@ -157,19 +157,19 @@ static int format(struct run *run, struct fsdb_work *w, const struct fs_op *op)
 	(PRIVILEGE_SELECT | PRIVILEGE_INSERT | PRIVILEGE_UPDATE | PRIVILEGE_DELETE | \
 	 PRIVILEGE_CREATE)
 
-struct survey {
+struct fs_request_survey {
 	bool writes;
 	uint32_t needs;	  /* privileges */
 	uint64_t session; /* of the last FS_WRITE */
 };
 
 /* Reads all operations once, before any is done. */
-static int check_ops(struct slice ops, struct survey *ret_survey, struct err *e)
+static int check_ops(struct slice ops, struct fs_request_survey *ret_survey, struct err *e)
 {
 	struct rd r = rd_of(ops);
 	struct fs_op op;
 	uint32_t n = 0, full = 0;
-	struct survey s = {.needs = PRIVILEGE_SELECT};
+	struct fs_request_survey s = {.needs = PRIVILEGE_SELECT};
 
 	while (fs_op_next(&r, &op)) {
 		if (op.verb != FS_FORMAT &&
@@ -239,8 +239,8 @@ static int run_op(struct run *run, struct fsdb_work *w, const struct fs_op *op, 
 				 "the response to the file operations is too large");
 }
 
-static int run_ops(struct run *run, struct slice ops, const struct survey *s, struct buf *replies,
-		   struct err *e)
+static int run_ops(struct run *run, struct slice ops, const struct fs_request_survey *s,
+		   struct buf *replies, struct err *e)
 {
 	struct connection *c = run->c;
 	struct rd r = rd_of(ops);
@@ -293,7 +293,7 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 	struct rd params = q->params;
 	struct value ops = q->params_n == 1 ? value_get(&params) : value_null();
 	struct buf replies;
-	struct survey s = {0};
+	struct fs_request_survey s = {0};
 
 	if (ops.type != VALUE_BLOB || !rd_end(&params) || sql->statements_n != 1 ||
 	    sql->step != SQL_STEP_NONE || sql->flags)

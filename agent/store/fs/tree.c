@@ -8,7 +8,7 @@
 static int answer_existing(struct fsdb_work *w, const struct fs_op *op, uint64_t ino,
 			   struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = op->flags & FS_EXCLUSIVE ? EEXIST : fsdb_inode_get(w, ino, &i);
 
 	if (!code && (i.a.mode ^ op->mode) & S_IFMT)
@@ -38,7 +38,7 @@ static int check_make(const struct fs_op *op)
 }
 
 /* New entries of a setgid directory inherit its group. */
-static void inherit(const struct inode *directory, struct inode *i)
+static void inherit(const struct stored_inode *directory, struct stored_inode *i)
 {
 	if (!(directory->a.mode & S_ISGID))
 		return;
@@ -47,8 +47,8 @@ static void inherit(const struct inode *directory, struct inode *i)
 		i->a.mode |= S_ISGID;
 }
 
-static int add_entry(struct fsdb_work *w, struct inode *directory, struct slice name,
-		     const struct inode *i)
+static int add_entry(struct fsdb_work *w, struct stored_inode *directory, struct slice name,
+		     const struct stored_inode *i)
 {
 	int code = fsdb_do(
 		w, FSDB_ENTRY_ADD,
@@ -58,26 +58,26 @@ static int add_entry(struct fsdb_work *w, struct inode *directory, struct slice 
 	return code ? code : fsdb_inode_set(w, directory);
 }
 
-static struct inode new_inode(const struct fsdb_work *w, const struct fs_op *op)
+static struct stored_inode new_inode(const struct fsdb_work *w, const struct fs_op *op)
 {
-	return (struct inode){.a = {.mode = op->mode,
-				    .uid = op->uid,
-				    .gid = op->gid,
-				    .rdev = op->rdev,
-				    .nlink = S_ISDIR(op->mode) ? 2 : 1,
-				    .flags = S_ISREG(op->mode) ? FS_INLINE : 0,
-				    .size = op->data.n,
-				    .generation = 1,
-				    .atime_ns = w->now_ns,
-				    .mtime_ns = w->now_ns,
-				    .ctime_ns = w->now_ns,
-				    .parent = S_ISDIR(op->mode) ? op->ino : 0}};
+	return (struct stored_inode){.a = {.mode = op->mode,
+					   .uid = op->uid,
+					   .gid = op->gid,
+					   .rdev = op->rdev,
+					   .nlink = S_ISDIR(op->mode) ? 2 : 1,
+					   .flags = S_ISREG(op->mode) ? FS_INLINE : 0,
+					   .size = op->data.n,
+					   .generation = 1,
+					   .atime_ns = w->now_ns,
+					   .mtime_ns = w->now_ns,
+					   .ctime_ns = w->now_ns,
+					   .parent = S_ISDIR(op->mode) ? op->ino : 0}};
 }
 
 int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	bool is_dir = S_ISDIR(op->mode);
-	struct inode directory, i = new_inode(w, op);
+	struct stored_inode directory, i = new_inode(w, op);
 	uint64_t existing = 0;
 	int code = fsdb_inode_get_dir(w, op->ino, &directory);
 
@@ -110,7 +110,7 @@ int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 
 int tree_make_unnamed(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode directory, i = new_inode(w, op);
+	struct stored_inode directory, i = new_inode(w, op);
 	int code = S_ISREG(op->mode) && !op->data.n ? fsdb_session_check(w, op->session) : EINVAL;
 
 	if (!code)
@@ -129,7 +129,7 @@ int tree_make_unnamed(struct fsdb_work *w, const struct fs_op *op, struct fs_rep
 
 int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode directory, i;
+	struct stored_inode directory, i;
 	uint64_t existing;
 	int code = fsdb_inode_get(w, op->ino, &i);
 
@@ -163,7 +163,7 @@ int tree_remove(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *re
 {
 	bool want_dir = op->flags & FS_DIR;
 	uint64_t holder = op->flags & FS_HELD ? op->session : 0, ino;
-	struct inode directory, i;
+	struct stored_inode directory, i;
 	int code = fsdb_inode_get_dir(w, op->ino, &directory);
 
 	if (!code && tree_is_dots(op->name))

@@ -41,7 +41,7 @@ int tree_entry(struct fsdb_work *w, uint64_t directory, struct slice name, uint6
 }
 
 /* With its target, if it is a link. */
-static void answer(struct fsdb_work *w, const struct inode *i, struct fs_reply *reply)
+static void answer(struct fsdb_work *w, const struct stored_inode *i, struct fs_reply *reply)
 {
 	reply->has_attr = true;
 	reply->attr = fsdb_inode_attr(i);
@@ -49,7 +49,7 @@ static void answer(struct fsdb_work *w, const struct inode *i, struct fs_reply *
 }
 
 /* Goes from a directory to its entry, which may be "." or "..". */
-static int step(struct fsdb_work *w, struct inode *i, struct slice name)
+static int step(struct fsdb_work *w, struct stored_inode *i, struct slice name)
 {
 	int dots = tree_is_dots(name);
 	uint64_t ino = dots == 1 ? i->a.ino : i->a.parent;
@@ -62,7 +62,7 @@ static int step(struct fsdb_work *w, struct inode *i, struct slice name)
 
 int tree_find(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = op->session ? fsdb_session_check(w, op->session) : 0;
 
 	if (!code)
@@ -77,7 +77,7 @@ int tree_find(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 
 int tree_stat(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_inode_get(w, op->ino, &i);
 
 	if (!code)
@@ -112,8 +112,8 @@ static bool is_last(const struct path *p)
 }
 
 /* Replaces the link that was just read by its target, and *i by the directory it starts from. */
-static int follow(struct fsdb_work *w, struct path *p, const struct inode *directory,
-		  struct inode *i)
+static int follow(struct fsdb_work *w, struct path *p, const struct stored_inode *directory,
+		  struct stored_inode *i)
 {
 	size_t rest = p->n - p->at;
 
@@ -130,7 +130,7 @@ static int follow(struct fsdb_work *w, struct path *p, const struct inode *direc
 int tree_walk(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	struct path path = {.n = op->name.n};
-	struct inode i, directory;
+	struct stored_inode i, directory;
 	struct slice name;
 	unsigned links = 0;
 	int code = op->name.n > FS_PATH_MAX ? ENAMETOOLONG : fsdb_inode_get(w, op->ino, &i);
@@ -164,7 +164,7 @@ static void put_entry(struct fsdb_work *w, sqlite3_stmt *stmt, bool attrs)
 		.type = (uint32_t)sqlite3_column_int64(stmt, 2),
 		.has_attr = attrs,
 	};
-	struct inode i;
+	struct stored_inode i;
 
 	if (attrs) {
 		fsdb_inode_read(stmt, 3, &i);
@@ -178,7 +178,7 @@ int tree_list(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 	bool attrs = op->flags & FS_ATTRS;
 	uint64_t max = op->length && op->length < LIST_MAX ? op->length : LIST_MAX, n = 0;
 	sqlite3_stmt *stmt;
-	struct inode i;
+	struct stored_inode i;
 	int code = fsdb_inode_get_dir(w, op->ino, &i);
 
 	if (code)

@@ -4,17 +4,17 @@
 
 #define DEPTH_MAX 100000 /* only damaged tables have deeper directories */
 
-struct move {
-	struct inode from, to; /* the directories; if `same`, only `from` counts */
+struct tree_move {
+	struct stored_inode from, to; /* the directories; if `same`, only `from` counts */
 	bool same;
-	struct inode i, old; /* what is moved, and what has the new name */
+	struct stored_inode i, old; /* what is moved, and what has the new name */
 	bool replaces;
 };
 
 /* Whether `ino` is the directory `below` or one of its ancestors. */
 static int is_above(struct fsdb_work *w, uint64_t ino, uint64_t below)
 {
-	struct inode i;
+	struct stored_inode i;
 
 	for (unsigned depth = 0; below != ino; depth++) {
 		if (below == FS_ROOT)
@@ -27,7 +27,8 @@ static int is_above(struct fsdb_work *w, uint64_t ino, uint64_t below)
 	return 1;
 }
 
-static int read_entry(struct fsdb_work *w, uint64_t directory, struct slice name, struct inode *ret)
+static int read_entry(struct fsdb_work *w, uint64_t directory, struct slice name,
+		      struct stored_inode *ret)
 {
 	uint64_t ino;
 	int code = tree_entry(w, directory, name, &ino);
@@ -35,7 +36,7 @@ static int read_entry(struct fsdb_work *w, uint64_t directory, struct slice name
 	return code ? code : fsdb_inode_get(w, ino, ret);
 }
 
-static int read_move(struct fsdb_work *w, const struct fs_op *op, struct move *m)
+static int read_move(struct fsdb_work *w, const struct fs_op *op, struct tree_move *m)
 {
 	int code = fsdb_inode_get_dir(w, op->ino, &m->from);
 
@@ -55,7 +56,7 @@ static int read_move(struct fsdb_work *w, const struct fs_op *op, struct move *m
 	return code == ENOENT ? 0 : code;
 }
 
-static int check(struct fsdb_work *w, const struct fs_op *op, const struct move *m)
+static int check(struct fsdb_work *w, const struct fs_op *op, const struct tree_move *m)
 {
 	bool exchange = op->flags & FS_EXCHANGE, is_dir = S_ISDIR(m->i.a.mode);
 
@@ -85,7 +86,7 @@ static int check(struct fsdb_work *w, const struct fs_op *op, const struct move 
 }
 
 /* Updates a moved inode's parent directory and timestamp. */
-static int settle(struct fsdb_work *w, struct inode *i, uint64_t directory)
+static int settle(struct fsdb_work *w, struct stored_inode *i, uint64_t directory)
 {
 	if (S_ISDIR(i->a.mode))
 		i->a.parent = directory;
@@ -94,16 +95,16 @@ static int settle(struct fsdb_work *w, struct inode *i, uint64_t directory)
 }
 
 static int put_entry(struct fsdb_work *w, enum fsdb_sql how, uint64_t directory, struct slice name,
-		     const struct inode *i)
+		     const struct stored_inode *i)
 {
 	return fsdb_do(w, how,
 		       WITH(num(directory), bytes(name), num(i->a.ino), num(i->a.mode & S_IFMT)));
 }
 
 /* Updates the directories' own rows. `from` and `to`: the change in their subdirectory counts. */
-static int settle_dirs(struct fsdb_work *w, struct move *m, int from, int to)
+static int settle_dirs(struct fsdb_work *w, struct tree_move *m, int from, int to)
 {
-	struct inode *other = m->same ? &m->from : &m->to;
+	struct stored_inode *other = m->same ? &m->from : &m->to;
 	int code = 0;
 
 	m->from.a.nlink += (uint32_t)from;
@@ -116,7 +117,7 @@ static int settle_dirs(struct fsdb_work *w, struct move *m, int from, int to)
 	return code ? code : fsdb_inode_set(w, &m->from);
 }
 
-static int exchange(struct fsdb_work *w, const struct fs_op *op, struct move *m)
+static int exchange(struct fsdb_work *w, const struct fs_op *op, struct tree_move *m)
 {
 	int was = S_ISDIR(m->i.a.mode), is = S_ISDIR(m->old.a.mode);
 	int code = put_entry(w, FSDB_ENTRY_SET, op->to, op->to_name, &m->i);
@@ -130,7 +131,7 @@ static int exchange(struct fsdb_work *w, const struct fs_op *op, struct move *m)
 	return code ? code : settle(w, &m->i, op->to);
 }
 
-static int move(struct fsdb_work *w, const struct fs_op *op, struct move *m)
+static int move(struct fsdb_work *w, const struct fs_op *op, struct tree_move *m)
 {
 	int is_dir = S_ISDIR(m->i.a.mode);
 	int code = fsdb_do(w, FSDB_ENTRY_DROP, WITH(num(op->ino), bytes(op->name)));
@@ -147,7 +148,7 @@ static int move(struct fsdb_work *w, const struct fs_op *op, struct move *m)
 
 int tree_rename(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct move m;
+	struct tree_move m;
 	int code = read_move(w, op, &m);
 
 	if (!code)

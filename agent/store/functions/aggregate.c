@@ -325,7 +325,7 @@ static void first_final(sqlite3_context *c)
 	*first = NULL;
 }
 
-struct aggregate {
+struct aggregate_function {
 	const char *name;
 	void (*step)(sqlite3_context *c, int n, sqlite3_value **values);
 	void (*final)(sqlite3_context *c);
@@ -333,7 +333,7 @@ struct aggregate {
 	void (*inverse)(sqlite3_context *c, int n, sqlite3_value **values); /* NULL: no window */
 };
 
-static const struct aggregate aggregates[] = {
+static const struct aggregate_function aggregates[] = {
 	{"my_sum", sum_step, sum_final, NULL, sum_inverse},
 	{"my_avg", sum_step, average_final, NULL, sum_inverse},
 	{"my_avg", sum_step, average_final, "2", sum_inverse}, /* (x, digits) */
@@ -351,7 +351,7 @@ static const struct aggregate aggregates[] = {
 /* SQLite evaluates the arguments of a window function that reads subtypes again when a row leaves
  * the frame, and a subquery among them then sees the wrong row. For my_once_sum and so on, it
  * stores the arguments instead. */
-static bool add(sqlite3 *db, const struct aggregate *a, bool once)
+static bool add(sqlite3 *db, const struct aggregate_function *a, bool once)
 {
 	int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_RESULT_SUBTYPE |
 		    (once ? 0 : SQLITE_SUBTYPE);

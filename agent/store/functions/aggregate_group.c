@@ -22,16 +22,16 @@
 #define LENGTH_MAX 1048576 /* group_concat_max_len */
 #define KEYS_MAX 8
 
-struct item {
+struct aggregate_item {
 	size_t at, n; /* its text */
 	uint32_t number;
 	bool gone;
 	sqlite3_value *keys[KEYS_MAX];
 };
 
-struct group {
+struct aggregate_group {
 	struct buf text;
-	struct item *items;
+	struct aggregate_item *items;
 	uint32_t n, joined_n;
 	enum weights tailored; /* for DISTINCT: "w" and their number come before "d" */
 	char how[KEYS_MAX + 2], separator[256];
@@ -41,7 +41,7 @@ struct group {
 	bool begun, failed, json, any, keeps, strict;
 };
 
-static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
+static void begin(struct aggregate_group *g, sqlite3_context *c, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
 
@@ -84,14 +84,14 @@ static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
 	g->begun = true;
 }
 
-static void keep(struct group *g, struct slice text, int n, sqlite3_value **values)
+static void keep(struct aggregate_group *g, struct slice text, int n, sqlite3_value **values)
 {
 	if (!ARRAY_GROW(g->items, g->n)) {
 		g->failed = true;
 		return;
 	}
-	struct item *item = &g->items[g->n];
-	*item = (struct item){.at = g->text.len, .n = text.n, .number = g->n};
+	struct aggregate_item *item = &g->items[g->n];
+	*item = (struct aggregate_item){.at = g->text.len, .n = text.n, .number = g->n};
 	for (int i = 0; i < n && i < KEYS_MAX; i++)
 		item->keys[i] = sqlite3_value_dup(values[i]);
 	g->n++;
@@ -113,7 +113,7 @@ static void put_value(struct buf *b, sqlite3_value *v)
 
 static void concat_step(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct group *g = sqlite3_aggregate_context(c, sizeof *g);
+	struct aggregate_group *g = sqlite3_aggregate_context(c, sizeof *g);
 	char room[NUMBER_TEXT_MAX];
 
 	if (!g || n < 3)
@@ -165,7 +165,7 @@ static int compare_values(sqlite3_value *a, sqlite3_value *b)
 
 static int by_keys(const void *a, const void *b, void *how)
 {
-	const struct item *x = a, *y = b;
+	const struct aggregate_item *x = a, *y = b;
 	const char *directions = how;
 
 	for (int i = 0; directions[i]; i++) {
@@ -177,7 +177,8 @@ static int by_keys(const void *a, const void *b, void *how)
 	return (x->number < y->number) == !directions[0] ? -1 : 1;
 }
 
-static int compare_texts(const struct group *g, const struct item *x, const struct item *y)
+static int compare_texts(const struct aggregate_group *g, const struct aggregate_item *x,
+			 const struct aggregate_item *y)
 {
 	struct slice a = slice_of(g->text.data + x->at, x->n),
 		     b = slice_of(g->text.data + y->at, y->n);
@@ -191,20 +192,20 @@ static int compare_texts(const struct group *g, const struct item *x, const stru
 
 static int by_text(const void *a, const void *b, void *group)
 {
-	const struct item *x = a, *y = b;
+	const struct aggregate_item *x = a, *y = b;
 	int order = compare_texts(group, x, y);
 
 	return order ? order : x->number < y->number ? -1 : 1;
 }
 
-static void drop_doubles(struct group *g)
+static void drop_doubles(struct aggregate_group *g)
 {
 	qsort_r(g->items, g->n, sizeof *g->items, by_text, g);
 	for (uint32_t i = 1; i < g->n; i++)
 		g->items[i].gone = compare_texts(g, &g->items[i], &g->items[i - 1]) == 0;
 }
 
-static void join_sorted(struct group *g, struct buf *b)
+static void join_sorted(struct aggregate_group *g, struct buf *b)
 {
 	bool distinct = g->how[0] > 'A', first = true;
 	uint64_t skip = g->skip, most = g->most;
@@ -224,7 +225,7 @@ static void join_sorted(struct group *g, struct buf *b)
 	}
 }
 
-static void cut_to_limit(struct group *g)
+static void cut_to_limit(struct aggregate_group *g)
 {
 	struct buf *b = &g->text;
 
@@ -240,7 +241,7 @@ static void cut_to_limit(struct group *g)
 
 static void concat_final(sqlite3_context *c)
 {
-	struct group *g = sqlite3_aggregate_context(c, 0);
+	struct aggregate_group *g = sqlite3_aggregate_context(c, 0);
 	struct buf b;
 
 	if (!g || !g->begun)

@@ -20,14 +20,14 @@ enum { TABLE, COLUMN, ORDER, TEXT, FIRST }; /* arguments that all functions begi
 /* Which texts are searched. */
 enum how { OTHERS = 'a', PLAIN = 'c' };
 
-struct search {
+struct spelling_search {
 	char *key;
 	size_t key_n;
 	sqlite3_stmt *stmt;
 };
 
 struct searches {
-	struct search all[SEARCHES_MAX];
+	struct spelling_search all[SEARCHES_MAX];
 	unsigned next; /* to be replaced */
 };
 
@@ -113,13 +113,13 @@ static sqlite3_stmt *search(sqlite3_context *c, int n, sqlite3_value **values, e
 	for (int i = FIRST + 1; i + 2 < n; i += 3)
 		fits &= put_key(key, &key_n, values[i]) && put_key(key, &key_n, values[i + 1]);
 	for (size_t i = 0; fits && i < SEARCHES_MAX; i++) {
-		const struct search *s = &all->all[i];
+		const struct spelling_search *s = &all->all[i];
 		if (s->key_n == key_n && memcmp(s->key, key, key_n) == 0)
 			return s->stmt;
 	}
-	struct search made = {.key_n = key_n, .key = fits ? malloc(key_n) : NULL};
+	struct spelling_search made = {.key_n = key_n, .key = fits ? malloc(key_n) : NULL};
 	if (made.key && (made.stmt = prepare(c, n, values, how))) {
-		struct search *old = &all->all[all->next++ % SEARCHES_MAX];
+		struct spelling_search *old = &all->all[all->next++ % SEARCHES_MAX];
 		memcpy(made.key, key, key_n);
 		free(old->key);
 		sqlite3_finalize(old->stmt);

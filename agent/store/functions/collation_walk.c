@@ -16,14 +16,14 @@
 enum { ID, VALUE, TAKEN, COLUMNS_N };
 enum { TABLE, COLUMN, ORDER, WAY, LEAST, MOST, WANTED, ARGUMENTS_N }; /* the columns after them */
 
-struct table {
+struct walk_vtab {
 	sqlite3_vtab base;
 	sqlite3 *db;
 };
 
-struct cursor {
+struct walk_cursor {
 	sqlite3_vtab_cursor base;
-	struct walk *walk; /* NULL: at the end */
+	struct index_walk *walk; /* NULL: at the end */
 	struct walk_row row;
 	enum letters_order order;
 	int64_t wanted; /* how many are still to be taken; less than 0: all */
@@ -46,7 +46,7 @@ static int table_connect(sqlite3 *db, void *ctx, int n, const char *const *words
 		return rc;
 	/* No view may name it: walking through that view would recurse forever. */
 	sqlite3_vtab_config(db, SQLITE_VTAB_DIRECTONLY);
-	struct table *t = calloc(1, sizeof *t);
+	struct walk_vtab *t = calloc(1, sizeof *t);
 	if (!t)
 		return SQLITE_NOMEM;
 	t->db = db;
@@ -80,19 +80,20 @@ static int table_plan(sqlite3_vtab *t, sqlite3_index_info *info)
 
 static int cursor_open(sqlite3_vtab *t, sqlite3_vtab_cursor **ret_cursor)
 {
-	struct cursor *c = calloc(1, sizeof *c);
+	struct walk_cursor *c = calloc(1, sizeof *c);
 
 	if (!c)
 		return SQLITE_NOMEM;
-	buf_init(&c->last, (size_t)sqlite3_limit(((struct table *)t)->db, SQLITE_LIMIT_LENGTH, -1));
+	buf_init(&c->last,
+		 (size_t)sqlite3_limit(((struct walk_vtab *)t)->db, SQLITE_LIMIT_LENGTH, -1));
 	*ret_cursor = &c->base;
 	return SQLITE_OK;
 }
 
 /* Ends the walk with this SQLite result code. */
-static int end(struct cursor *c, int rc)
+static int end(struct walk_cursor *c, int rc)
 {
-	struct table *t = (struct table *)c->base.pVtab;
+	struct walk_vtab *t = (struct walk_vtab *)c->base.pVtab;
 
 	if (rc == SQLITE_ERROR) {
 		sqlite3_free(t->base.zErrMsg);
@@ -109,7 +110,7 @@ static int end(struct cursor *c, int rc)
 
 static int cursor_close(sqlite3_vtab_cursor *base)
 {
-	struct cursor *c = (struct cursor *)base;
+	struct walk_cursor *c = (struct walk_cursor *)base;
 
 	end(c, SQLITE_DONE);
 	buf_done(&c->last);
@@ -117,9 +118,9 @@ static int cursor_close(sqlite3_vtab_cursor *base)
 	return SQLITE_OK;
 }
 
-static int prepare(struct cursor *c, char *take_sql, sqlite3_stmt **ret_stmt)
+static int prepare(struct walk_cursor *c, char *take_sql, sqlite3_stmt **ret_stmt)
 {
-	sqlite3 *db = ((struct table *)c->base.pVtab)->db;
+	sqlite3 *db = ((struct walk_vtab *)c->base.pVtab)->db;
 	int rc = take_sql ? sqlite3_prepare_v2(db, take_sql, -1, ret_stmt, NULL) : SQLITE_NOMEM;
 
 	sqlite3_free(take_sql);
@@ -127,7 +128,7 @@ static int prepare(struct cursor *c, char *take_sql, sqlite3_stmt **ret_stmt)
 }
 
 /* The table's size is guessed by its rowids, since counting would read all of it. */
-static int count_vain(struct cursor *c)
+static int count_vain(struct walk_cursor *c)
 {
 	if (++c->vain == VAIN_ROWS_MIN) {
 		sqlite3_stmt *size = NULL;
@@ -149,7 +150,7 @@ static int count_vain(struct cursor *c)
 		       &c->all);
 }
 
-static int next_row(struct cursor *c)
+static int next_row(struct walk_cursor *c)
 {
 	int rc = c->all ? sqlite3_step(c->all) : walk_next(c->walk, &c->row);
 
@@ -165,7 +166,7 @@ static int next_row(struct cursor *c)
 
 static int cursor_next(sqlite3_vtab_cursor *base)
 {
-	struct cursor *c = (struct cursor *)base;
+	struct walk_cursor *c = (struct walk_cursor *)base;
 	int rc = SQLITE_OK;
 
 	if (c->all || c->wanted <= 0)
@@ -198,7 +199,7 @@ static enum letters_order order_of(sqlite3_value *v)
 static int cursor_begin(sqlite3_vtab_cursor *base, int plan, const char *name, int n,
 			sqlite3_value **values)
 {
-	struct cursor *c = (struct cursor *)base;
+	struct walk_cursor *c = (struct walk_cursor *)base;
 	struct slice way = text_of(values[WAY]);
 	struct walk_options o = {.table = (const char *)text_of(values[TABLE]).p,
 				 .column = (const char *)text_of(values[COLUMN]).p,
@@ -220,18 +221,18 @@ static int cursor_begin(sqlite3_vtab_cursor *base, int plan, const char *name, i
 		return SQLITE_OK;
 	if (!(c->table = strdup(o.table)))
 		return SQLITE_NOMEM;
-	int rc = walk_new(&c->walk, ((struct table *)base->pVtab)->db, &o);
+	int rc = walk_new(&c->walk, ((struct walk_vtab *)base->pVtab)->db, &o);
 	return rc ? end(c, rc) : next_row(c);
 }
 
 static int cursor_is_at_end(sqlite3_vtab_cursor *base)
 {
-	return !((struct cursor *)base)->walk;
+	return !((struct walk_cursor *)base)->walk;
 }
 
 static int cursor_column(sqlite3_vtab_cursor *base, sqlite3_context *result, int column)
 {
-	struct cursor *c = (struct cursor *)base;
+	struct walk_cursor *c = (struct walk_cursor *)base;
 
 	c->taken |= column == TAKEN;
 	if (column == ID || column == TAKEN)
@@ -243,7 +244,7 @@ static int cursor_column(sqlite3_vtab_cursor *base, sqlite3_context *result, int
 
 static int cursor_rowid(sqlite3_vtab_cursor *base, sqlite3_int64 *ret_rowid)
 {
-	*ret_rowid = ((struct cursor *)base)->row.rowid;
+	*ret_rowid = ((struct walk_cursor *)base)->row.rowid;
 	return SQLITE_OK;
 }
 

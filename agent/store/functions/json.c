@@ -124,7 +124,7 @@ static void as_json(sqlite3_context *c, int n, sqlite3_value **values)
 
 /* --- lookup --- */
 
-struct found {
+struct json_matches {
 	struct json_node **nodes;
 	size_t n, path_from; /* path_from: where those of this path begin */
 	bool failed;
@@ -133,7 +133,7 @@ struct found {
 /* $**[0] comes to a scalar twice, since that is an array of itself. */
 static bool collect(void *ctx, struct json_node *node)
 {
-	struct found *f = ctx;
+	struct json_matches *f = ctx;
 
 	if (f->n > f->path_from && f->nodes[f->n - 1] == node)
 		return true;
@@ -147,7 +147,7 @@ static bool collect(void *ctx, struct json_node *node)
 
 /* The copies have the nodes' links, since
  * these stay where they are. */
-static struct json_node *list_of(struct json_tree *t, struct found *f)
+static struct json_node *list_of(struct json_tree *t, struct json_matches *f)
 {
 	struct json_node *list = json_tree_node(t, JSON_NODE_ARRAY, slice_of("", 0));
 
@@ -168,7 +168,7 @@ static struct json_node *list_of(struct json_tree *t, struct found *f)
 static void extract(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool several = n > 2;
-	struct found f = {0};
+	struct json_matches f = {0};
 	struct json_path path;
 	struct json_call j;
 
@@ -294,7 +294,7 @@ static void describe(sqlite3_context *c, int n, sqlite3_value **values)
 		node = json_call_path(values[1], &path) ? json_path_first(&path, path.n, node)
 							: NULL;
 	if (node && n > 1 && path.several) { /* as if JSON_EXTRACT had collected them */
-		struct found f = {0};
+		struct json_matches f = {0};
 		json_path_find(&path, j.root, collect, &f);
 		node = f.failed ? NULL : list_of(&j.tree, &f);
 		free(f.nodes);

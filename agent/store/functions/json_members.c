@@ -6,23 +6,23 @@
 
 #include <stdlib.h>
 
-struct problem {
+struct json_problem {
 	unsigned number; /* 0: none */
 	const char *state, *text;
 };
 
-static struct problem check_scalar(const struct my_type *type, const struct json_node *node)
+static struct json_problem check_scalar(const struct my_type *type, const struct json_node *node)
 {
 	bool string = node->kind == JSON_NODE_STRING;
 	struct stored_fault fault = {0};
 	struct buf text, space;
 
 	if (node->kind == JSON_NODE_NULL)
-		return (struct problem){3903, "22018", "JSON's null"};
+		return (struct json_problem){3903, "22018", "JSON's null"};
 	if (node->kind >= JSON_NODE_ARRAY)
-		return (struct problem){3908, "22032", "a nested array or object"};
+		return (struct json_problem){3908, "22032", "a nested array or object"};
 	if (node->kind < JSON_NODE_NUMBER && my_type_number(*type))
-		return (struct problem){0};
+		return (struct json_problem){0};
 	buf_init(&text, JSON_CALL_BYTES_MAX);
 	buf_init(&space, JSON_CALL_BYTES_MAX);
 	if (string)
@@ -32,23 +32,25 @@ static struct problem check_scalar(const struct my_type *type, const struct json
 	buf_done(&space);
 	buf_done(&text);
 	if (!fault.number)
-		return (struct problem){0};
+		return (struct json_problem){0};
 	if (my_type_moment(*type))
-		return (struct problem){3751, "01000", "a member that is no valid date or time"};
+		return (struct json_problem){3751, "01000",
+					     "a member that is no valid date or time"};
 	if (fault.number == 1406)
-		return (struct problem){3907, "22001", "a member of this length"};
-	return fault.number == 1264 ? (struct problem){3752, "22003", "a number of this size"}
-				    : (struct problem){3903, "22018", "a member of another type"};
+		return (struct json_problem){3907, "22001", "a member of this length"};
+	return fault.number == 1264
+		       ? (struct json_problem){3752, "22003", "a number of this size"}
+		       : (struct json_problem){3903, "22018", "a member of another type"};
 }
 
-static struct problem check_document(const struct my_type *type, const struct json_node *root)
+static struct json_problem check_document(const struct my_type *type, const struct json_node *root)
 {
-	struct problem p = {0};
+	struct json_problem p = {0};
 
 	if (!root)
-		return (struct problem){3141, "22032", "invalid JSON"};
+		return (struct json_problem){3141, "22032", "invalid JSON"};
 	if (root->kind == JSON_NODE_OBJECT)
-		return (struct problem){1235, "42000", "an object"};
+		return (struct json_problem){1235, "42000", "an object"};
 	if (root->kind != JSON_NODE_ARRAY)
 		return check_scalar(type, root);
 	for (const struct json_node *node = root->first; node && !p.number; node = node->next)
@@ -60,7 +62,7 @@ static void check_members(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char space[NUMBER_TEXT_MAX];
 	struct json_tree tree;
-	struct problem p;
+	struct json_problem p;
 
 	if (argument_any_null(n, values))
 		return;

@@ -5,7 +5,7 @@
 #include "common/mysql/text.h"
 #include "common/utf8.h"
 
-struct search {
+struct json_search {
 	struct json_tree *tree;
 	struct slice pattern;
 	uint32_t escape;
@@ -14,7 +14,7 @@ struct search {
 	struct json_node *places; /* the paths found */
 };
 
-static bool matches(const struct search *s, const struct json_node *node)
+static bool matches(const struct json_search *s, const struct json_node *node)
 {
 	struct buf b;
 
@@ -29,7 +29,7 @@ static bool matches(const struct search *s, const struct json_node *node)
 
 static bool search_below(void *ctx, struct json_node *node)
 {
-	struct search *s = ctx;
+	struct json_search *s = ctx;
 	struct buf plain, path;
 
 	if (node->kind == JSON_NODE_ARRAY || node->kind == JSON_NODE_OBJECT) {
@@ -65,12 +65,13 @@ static void search_with(sqlite3_context *c, int n, sqlite3_value **values, enum 
 	char mode = json_call_mode(values[1]);
 	if (!mode || !json_call_begin(&j, c, values, 0))
 		return;
-	struct search s = {.tree = &j.tree,
-			   .pattern = argument_text(values[2], room),
-			   .escape = '\\',
-			   .weights = weights,
-			   .one = mode == 'o',
-			   .places = json_tree_node(&j.tree, JSON_NODE_ARRAY, slice_of("", 0))};
+	struct json_search s = {.tree = &j.tree,
+				.pattern = argument_text(values[2], room),
+				.escape = '\\',
+				.weights = weights,
+				.one = mode == 'o',
+				.places =
+					json_tree_node(&j.tree, JSON_NODE_ARRAY, slice_of("", 0))};
 	if (n > 3 && !argument_null(values[3]))
 		utf8_next(argument_text(values[3], other), &s.escape);
 	if (s.places && n < 5)

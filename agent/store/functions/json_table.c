@@ -24,7 +24,7 @@
 #define COLUMNS_MAX 256
 #define FOUND_MAX (1u << 20)
 
-struct table {
+struct json_table_state {
 	sqlite3_context *c;
 	struct buf rows;
 	struct slice values[COLUMNS_MAX]; /* of the row that is being made; .p NULL: null */
@@ -34,7 +34,7 @@ struct table {
 	bool begun, failed;
 };
 
-struct found {
+struct json_table_matches {
 	struct json_node **nodes;
 	uint32_t n;
 	bool failed;
@@ -42,7 +42,7 @@ struct found {
 
 static bool take(void *ctx, struct json_node *node)
 {
-	struct found *f = ctx;
+	struct json_table_matches *f = ctx;
 
 	if (f->n == FOUND_MAX || !ARRAY_GROW(f->nodes, f->n)) {
 		f->failed = true;
@@ -52,7 +52,7 @@ static bool take(void *ctx, struct json_node *node)
 	return true;
 }
 
-static void refuse(struct table *t, unsigned number, const char *state, const char *text)
+static void refuse(struct json_table_state *t, unsigned number, const char *state, const char *text)
 {
 	if (!t->failed)
 		result_error(t->c, number, state, "%s", text);
@@ -60,9 +60,10 @@ static void refuse(struct table *t, unsigned number, const char *state, const ch
 }
 
 /* A path as the columns have it: a string without escapes, mostly. */
-static struct found find(struct table *t, const struct json_node *path, struct json_node *from)
+static struct json_table_matches find(struct json_table_state *t, const struct json_node *path,
+				      struct json_node *from)
 {
-	struct found f = {0};
+	struct json_table_matches f = {0};
 	struct json_path p;
 	struct buf text;
 
@@ -81,7 +82,7 @@ static struct found find(struct table *t, const struct json_node *path, struct j
 	return f;
 }
 
-static struct slice as_string(struct table *t, struct slice text)
+static struct slice as_string(struct json_table_state *t, struct slice text)
 {
 	struct buf b;
 
@@ -93,7 +94,7 @@ static struct slice as_string(struct table *t, struct slice text)
 }
 
 /* What ON EMPTY or ON ERROR says. */
-static struct slice instead(struct table *t, const struct json_node *what,
+static struct slice instead(struct json_table_state *t, const struct json_node *what,
 			    const struct json_node *name, bool empty)
 {
 	char text[320];
@@ -142,7 +143,7 @@ static bool fits(const struct json_node *type, const struct json_node *node)
 }
 
 /* For a JSON column: one value, or several as an array. */
-static struct slice as_json(struct table *t, struct found f)
+static struct slice as_json(struct json_table_state *t, struct json_table_matches f)
 {
 	struct buf b;
 
@@ -157,14 +158,14 @@ static struct slice as_json(struct table *t, struct found f)
 	return text;
 }
 
-static struct slice value_of(struct table *t, const struct json_node *column,
+static struct slice value_of(struct json_table_state *t, const struct json_node *column,
 			     struct json_node *from)
 {
 	char kind = (char)column->first->text.p[1];
 	const struct json_node *path = column->first->next, *empty = path ? path->next : NULL;
 	const struct json_node *error = empty ? empty->next : NULL,
 			       *name = error ? error->next : NULL;
-	struct found f = find(t, path, from);
+	struct json_table_matches f = find(t, path, from);
 	struct json_node *node = f.n ? f.nodes[0] : NULL;
 	struct slice json = kind == 'j' && node ? as_json(t, f) : (struct slice){0};
 
@@ -185,7 +186,7 @@ static struct slice value_of(struct table *t, const struct json_node *column,
 	return node->text;
 }
 
-static void put_row(struct table *t)
+static void put_row(struct json_table_state *t)
 {
 	buf_append(&t->rows, t->begun ? ",[" : "[[", 2);
 	t->begun = true;
@@ -230,7 +231,7 @@ static unsigned count(const struct json_node *first)
 }
 
 /* The rows of one node. `at`: the place of the first column. */
-static void put_node(struct table *t, const struct json_node *columns, unsigned at,
+static void put_node(struct json_table_state *t, const struct json_node *columns, unsigned at,
 		     struct json_node *node, uint32_t number)
 {
 	unsigned place = at;
@@ -255,7 +256,7 @@ static void put_node(struct table *t, const struct json_node *columns, unsigned 
 		}
 		const struct json_node *inner = x->first->next->next;
 		unsigned n = count(inner);
-		struct found f = find(t, x->first->next, node);
+		struct json_table_matches f = find(t, x->first->next, node);
 		for (uint32_t i = 0; i < f.n && !t->failed; i++)
 			put_node(t, inner, place, f.nodes[i], i + 1);
 		any |= f.n > 0;
@@ -270,7 +271,7 @@ static void put_node(struct table *t, const struct json_node *columns, unsigned 
 
 static void json_table(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct table *t;
+	struct json_table_state *t;
 	struct json_call document, spec;
 
 	(void)n;
@@ -302,7 +303,7 @@ static void json_table(sqlite3_context *c, int n, sqlite3_value **values)
 	char room[NUMBER_TEXT_MAX];
 	struct slice path = as_string(t, argument_text(values[1], room));
 	const struct json_node top = {.text = path};
-	struct found f = {0};
+	struct json_table_matches f = {0};
 	if (!t->failed)
 		f = find(t, &top, document.root);
 	for (uint32_t i = 0; i < f.n && !t->failed; i++)

@@ -5,14 +5,14 @@
 
 #include <stdlib.h>
 
-struct arguments {
+struct match_arguments {
 	struct fulltext_row row;
 	char numbers[FULLTEXT_COLUMNS_MAX][NUMBER_TEXT_MAX];
 };
 
 /* Parses the search unless *query is set. false: it has set an error. */
 static bool read_arguments(sqlite3_context *c, int n, sqlite3_value **values,
-			   struct fulltext_query **query, struct arguments *ret)
+			   struct fulltext_query **query, struct match_arguments *ret)
 {
 	char mode[NUMBER_TEXT_MAX], space[NUMBER_TEXT_MAX];
 
@@ -43,7 +43,7 @@ static void match(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct fulltext_query *cached = sqlite3_get_auxdata(c, 1), *q = cached;
 	bool weighs = sqlite3_user_data(c);
-	struct arguments a;
+	struct match_arguments a;
 
 	if (!read_arguments(c, n - weighs, values, &q, &a))
 		return;
@@ -64,7 +64,7 @@ struct counting {
 static void count_row(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct counting *s = sqlite3_aggregate_context(c, sizeof *s);
-	struct arguments a;
+	struct match_arguments a;
 
 	if (!s)
 		sqlite3_result_error_nomem(c);

@@ -103,13 +103,13 @@ static void sign(sqlite3_context *c, int n, sqlite3_value **values)
 
 #define SERIES_MOST 0x3fffffffu
 
-struct series {
+struct math_series {
 	uint64_t first, second;
 };
 
 static void random_number(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct series *s = sqlite3_get_auxdata(c, 0), own;
+	struct math_series *s = sqlite3_get_auxdata(c, 0), own;
 
 	(void)n;
 	if (!s) {

@@ -168,7 +168,7 @@ static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 
 /* --- parts --- */
 
-struct part {
+struct moment_unit {
 	const char *name;
 	int (*get)(const struct moment *m);
 	bool of_time; /* of a time alone, too */
@@ -232,7 +232,7 @@ static int micro(const struct moment *m)
 	return m->micro;
 }
 
-static const struct part parts[] = {
+static const struct moment_unit parts[] = {
 	{"year", year, false, false},
 	{"quarter", quarter, false, false},
 	{"month", month, false, false},
@@ -254,7 +254,7 @@ static void part_of(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-		const struct part *p = &parts[i];
+		const struct moment_unit *p = &parts[i];
 		if (strcmp(p->name, name) != 0)
 			continue;
 		if ((p->of_time ? argument_time(values[0], &m) : argument_date(values[0], &m)) &&

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-struct numbers {
+struct numbering_state {
 	int64_t next;
 	bool off;
 };
@@ -16,7 +16,7 @@ static const char triggers[] =
 	"EXISTS(SELECT 1 FROM main.sqlite_schema WHERE type='trigger' AND tbl_name=?1 COLLATE "
 	"NOCASE AND NOT my_is_rule(sql))";
 
-static void begin(struct numbers *numbers, sqlite3 *db, sqlite3_value *table)
+static void begin(struct numbering_state *numbers, sqlite3 *db, sqlite3_value *table)
 {
 	sqlite3_stmt *stmt = NULL;
 	char *sql = sqlite3_mprintf(triggers, sqlite3_value_text(table));
@@ -34,7 +34,7 @@ static void begin(struct numbers *numbers, sqlite3 *db, sqlite3_value *table)
 /* my_number(row, table): a skipped row leaves its number to the next one. */
 static void number(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct numbers *numbers = sqlite3_user_data(c);
+	struct numbering_state *numbers = sqlite3_user_data(c);
 	sqlite3 *db = sqlite3_context_db_handle(c);
 
 	(void)n;
@@ -48,7 +48,7 @@ static void number(sqlite3_context *c, int n, sqlite3_value **values)
 
 int functions_register_numbering(sqlite3 *db, struct err *e)
 {
-	struct numbers *numbers = calloc(1, sizeof *numbers);
+	struct numbering_state *numbers = calloc(1, sizeof *numbers);
 
 	if (!numbers ||
 	    sqlite3_create_function_v2(db, "my_number", 2, SQLITE_UTF8 | SQLITE_INNOCUOUS, numbers,

@@ -9,7 +9,7 @@
 /* The hidden columns, which come before those of the values. */
 enum { BLOB, WIDTH, ARGUMENTS };
 
-struct cursor {
+struct packed_cursor {
 	sqlite3_vtab_cursor base;
 	sqlite3_value *blob; /* a copy, into which `rest` and `row` point */
 	struct rd rest;
@@ -66,13 +66,13 @@ static int table_plan(sqlite3_vtab *table, sqlite3_index_info *plan)
 static int cursor_open(sqlite3_vtab *table, sqlite3_vtab_cursor **ret_cursor)
 {
 	(void)table;
-	*ret_cursor = calloc(1, sizeof(struct cursor));
+	*ret_cursor = calloc(1, sizeof(struct packed_cursor));
 	return *ret_cursor ? SQLITE_OK : SQLITE_NOMEM;
 }
 
 static int cursor_close(sqlite3_vtab_cursor *base)
 {
-	sqlite3_value_free(((struct cursor *)base)->blob);
+	sqlite3_value_free(((struct packed_cursor *)base)->blob);
 	free(base);
 	return SQLITE_OK;
 }
@@ -86,7 +86,7 @@ static int malformed(sqlite3_vtab *table)
 
 static int cursor_next(sqlite3_vtab_cursor *base)
 {
-	struct cursor *c = (struct cursor *)base;
+	struct packed_cursor *c = (struct packed_cursor *)base;
 
 	c->number++;
 	c->at_end = !rd_left(&c->rest);
@@ -98,7 +98,7 @@ static int cursor_next(sqlite3_vtab_cursor *base)
 static int cursor_begin(sqlite3_vtab_cursor *base, int plan, const char *plan_text, int n,
 			sqlite3_value **arguments)
 {
-	struct cursor *c = (struct cursor *)base;
+	struct packed_cursor *c = (struct packed_cursor *)base;
 
 	(void)plan, (void)plan_text, (void)n;
 	c->number = 0;
@@ -119,12 +119,12 @@ static int cursor_begin(sqlite3_vtab_cursor *base, int plan, const char *plan_te
 
 static int cursor_is_at_end(sqlite3_vtab_cursor *base)
 {
-	return ((struct cursor *)base)->at_end;
+	return ((struct packed_cursor *)base)->at_end;
 }
 
 static int cursor_column(sqlite3_vtab_cursor *base, sqlite3_context *result, int column)
 {
-	const struct cursor *c = (struct cursor *)base;
+	const struct packed_cursor *c = (struct packed_cursor *)base;
 
 	if (column >= ARGUMENTS && column - ARGUMENTS < c->width)
 		result_value(result, &c->row[column - ARGUMENTS]);
@@ -133,7 +133,7 @@ static int cursor_column(sqlite3_vtab_cursor *base, sqlite3_context *result, int
 
 static int cursor_rowid(sqlite3_vtab_cursor *base, sqlite3_int64 *ret_rowid)
 {
-	*ret_rowid = ((struct cursor *)base)->number;
+	*ret_rowid = ((struct packed_cursor *)base)->number;
 	return SQLITE_OK;
 }
 

@@ -82,7 +82,7 @@ static void matches(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 /* MySQL 8's optional arguments. */
-struct search {
+struct regexp_search {
 	struct pattern *pattern;
 	struct slice text;
 	size_t from;	    /* a byte of it */
@@ -93,7 +93,7 @@ struct search {
 /* `place`: the argument with the start position; the occurrence follows it. false: the result has
  * been returned. */
 static bool search_begin(sqlite3_context *c, int n, sqlite3_value **values, int place,
-			 struct search *s)
+			 struct regexp_search *s)
 {
 	if (argument_missing(c, n, place) || argument_any_null(n, values))
 		return false;
@@ -115,7 +115,7 @@ static bool search_begin(sqlite3_context *c, int n, sqlite3_value **values, int 
 static void find(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	size_t begin = 0, end = 0;
-	struct search s;
+	struct regexp_search s;
 
 	if (!search_begin(c, n, values, 2, &s))
 		return;
@@ -134,7 +134,7 @@ static void find(sqlite3_context *c, int n, sqlite3_value **values)
 static void replace(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
-	struct search s;
+	struct regexp_search s;
 	struct buf b;
 
 	if (!search_begin(c, n, values, 3, &s))

@@ -15,7 +15,7 @@
 #define COUNT_MAX 16777216 /* a width or a precision */
 #define REAL_DIGITS 17	   /* that tell all doubles apart */
 
-struct field {
+struct format_spec {
 	struct slice fill;
 	char align, sign, type; /* 0: not given */
 	bool prefixed, zeros;
@@ -38,9 +38,9 @@ static int take_count(const char **at)
 }
 
 /* Parses from after the argument position through the closing brace. */
-static bool take_field(const char **at, struct field *ret)
+static bool take_field(const char **at, struct format_spec *ret)
 {
-	struct field f = {.fill = slice_str(" "), .width = -1, .precision = -1};
+	struct format_spec f = {.fill = slice_str(" "), .width = -1, .precision = -1};
 
 	if (take(at, ":")) {
 		struct slice first = text_left(slice_of(*at, strnlen(*at, 4)), 1, false);
@@ -93,7 +93,7 @@ static void put_shortest(struct buf *b, double v)
 		buf_printf(b, "%.*f", behind > exponent ? behind - exponent : 0, v);
 }
 
-static void put_real(struct buf *b, double v, const struct field *f)
+static void put_real(struct buf *b, double v, const struct format_spec *f)
 {
 	int type = tolower(f->type), precision = f->precision < 0 ? 6 : f->precision;
 	size_t from = b->len;
@@ -108,7 +108,8 @@ static void put_real(struct buf *b, double v, const struct field *f)
 
 /* Writes the value without padding. *ret_lead: the number of bytes before any leading zeros. false:
  * the field does not suit such a value. */
-static bool put_value(struct buf *b, sqlite3_value *v, const struct field *f, size_t *ret_lead)
+static bool put_value(struct buf *b, sqlite3_value *v, const struct format_spec *f,
+		      size_t *ret_lead)
 {
 	bool whole = sqlite3_value_type(v) == SQLITE_INTEGER;
 	char room[NUMBER_TEXT_MAX];
@@ -143,7 +144,7 @@ static void fill(struct buf *b, struct slice with, int64_t n)
 		buf_append(b, with.p, with.n);
 }
 
-static bool put_field(struct buf *b, sqlite3_value *v, const struct field *f)
+static bool put_field(struct buf *b, sqlite3_value *v, const struct format_spec *f)
 {
 	bool number =
 		sqlite3_value_type(v) == SQLITE_INTEGER || sqlite3_value_type(v) == SQLITE_FLOAT;
@@ -179,7 +180,7 @@ static bool put_all(struct buf *b, const char *at, int n, sqlite3_value **values
 			buf_append(b, &c, 1);
 			continue;
 		}
-		struct field f;
+		struct format_spec f;
 		int place = take_count(&at);
 		placed |= place >= 0;
 		place = place < 0 ? next++ : place;

@@ -13,13 +13,13 @@
 #define ALL_BYTES_MAX (8u << 20)
 #define PAGES "SELECT path, pagetype = 'leaf', ncell, payload, pgsize, name FROM dbstat"
 
-struct walk {
+struct btree_walk {
 	int64_t rows, bytes;
 	int children[DEPTH_MAX]; /* of the interior pages above the current one */
 };
 
 /* The part of the tree before a page, whose path is like "/01c/003/". */
-static double part_before(const struct walk *w, const char *path)
+static double part_before(const struct btree_walk *w, const char *path)
 {
 	double part = 0, width = 1;
 	char *end;
@@ -33,7 +33,7 @@ static double part_before(const struct walk *w, const char *path)
 	return part;
 }
 
-static void count_page(struct walk *w, sqlite3_stmt *st, const char *path, bool leaf)
+static void count_page(struct btree_walk *w, sqlite3_stmt *st, const char *path, bool leaf)
 {
 	int cells = sqlite3_column_int(st, 2), depth = -1;
 
@@ -50,7 +50,7 @@ static void count_page(struct walk *w, sqlite3_stmt *st, const char *path, bool 
 static void size(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	uint64_t until_ms = clock_mono_ms() + (uint32_t)sqlite3_value_int(values[1]);
-	struct walk w = {0};
+	struct btree_walk w = {0};
 	sqlite3_stmt *st;
 	double part = 1;
 
@@ -80,7 +80,7 @@ static void size(sqlite3_context *c, int n, sqlite3_value **values)
 				    -1, sqlite3_free);
 }
 
-static void put_size(struct buf *json, const char *name, const struct walk *w)
+static void put_size(struct buf *json, const char *name, const struct btree_walk *w)
 {
 	buf_put_text(json, json->len > 1 ? ",\"" : "\"");
 	buf_put_hex(json, slice_str(name));
@@ -91,7 +91,7 @@ static void all_sizes(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	uint64_t until_ms = clock_mono_ms() + (uint32_t)sqlite3_value_int(values[0]);
 	struct buf json, tree;
-	struct walk w = {0};
+	struct btree_walk w = {0};
 	sqlite3_stmt *st;
 
 	(void)n;
@@ -105,7 +105,7 @@ static void all_sizes(sqlite3_context *c, int n, sqlite3_value **values)
 		if (path && strcmp(path, "/") == 0) { /* a root page */
 			if (w.bytes)
 				put_size(&json, buf_str(&tree), &w);
-			w = (struct walk){0};
+			w = (struct btree_walk){0};
 			buf_clear(&tree);
 			buf_append(&tree, sqlite3_column_text(st, 5),
 				   (size_t)sqlite3_column_bytes(st, 5));

@@ -11,22 +11,22 @@
 #include <stdlib.h>
 
 /* The state of a call that is cached between rows. */
-struct target {
+struct store_call_cache {
 	struct stored_column *column;
 	uint64_t rows;
 };
 
 static void target_free(void *p)
 {
-	struct target *t = p;
+	struct store_call_cache *t = p;
 
 	free(t->column);
 	free(t);
 }
 
-static struct target *target_of(sqlite3_context *c, sqlite3_value *type)
+static struct store_call_cache *target_of(sqlite3_context *c, sqlite3_value *type)
 {
-	struct target *t = sqlite3_get_auxdata(c, 1);
+	struct store_call_cache *t = sqlite3_get_auxdata(c, 1);
 	char room[NUMBER_TEXT_MAX];
 
 	if (t)
@@ -71,7 +71,7 @@ static struct value value_of(sqlite3_value *v, const struct my_type *t, struct b
 	}
 }
 
-static void convert(sqlite3_context *c, struct target *t, sqlite3_value **values)
+static void convert(sqlite3_context *c, struct store_call_cache *t, sqlite3_value **values)
 {
 	struct stored_fault fault = {0};
 	char message[ERR_TEXT_MAX], room_of_name[NUMBER_TEXT_MAX];
@@ -150,7 +150,8 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 		convert(c, target_of(c, values[1]), values);
 		return;
 	}
-	struct target once = {.column = stored_column_new(argument_text(values[1], room))};
+	struct store_call_cache once = {.column =
+						stored_column_new(argument_text(values[1], room))};
 	convert(c, &once, values);
 	free(once.column);
 }

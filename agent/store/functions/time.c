@@ -12,7 +12,7 @@
 #define DAY_US (86400 * SECOND_US)
 
 /* A point in time: microseconds since 1970. */
-struct moment {
+struct unix_time {
 	int64_t us;
 	bool date_only;
 };
@@ -44,7 +44,7 @@ static struct civil civil_of(int64_t us)
 }
 
 /* "2024-05-01", "2024-05-01 12:00:00.5", "2024-05-01T12:00:00Z", 20240501. */
-static bool parse(sqlite3_value *v, struct moment *ret)
+static bool parse(sqlite3_value *v, struct unix_time *ret)
 {
 	const char *text = (const char *)sqlite3_value_text(v);
 	int year, month, day, hour = 0, minute = 0, second = 0, used = 0;
@@ -77,7 +77,7 @@ static bool parse(sqlite3_value *v, struct moment *ret)
 	return true;
 }
 
-static void answer(sqlite3_context *c, struct moment m)
+static void answer(sqlite3_context *c, struct unix_time m)
 {
 	struct civil v = civil_of(m.us);
 	char text[64];
@@ -108,12 +108,12 @@ static void now(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_text(c, text, -1, SQLITE_TRANSIENT);
 		return;
 	}
-	answer(c, (struct moment){.us = us, .date_only = strcmp(which, "date") == 0});
+	answer(c, (struct unix_time){.us = us, .date_only = strcmp(which, "date") == 0});
 }
 
 static void unix_timestamp(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment m = {.us = (int64_t)local_wall_us()};
+	struct unix_time m = {.us = (int64_t)local_wall_us()};
 
 	if (n == 0)
 		sqlite3_result_int64(c, m.us / SECOND_US);
@@ -227,7 +227,7 @@ static void put_date_part(sqlite3_str *s, const struct civil *v, char part)
 		sqlite3_str_appendchar(s, 1, part);
 }
 
-static void put_format(sqlite3_context *c, struct moment m, const char *format)
+static void put_format(sqlite3_context *c, struct unix_time m, const char *format)
 {
 	sqlite3_str *s = sqlite3_str_new(sqlite3_context_db_handle(c));
 	struct civil v = civil_of(m.us);
@@ -243,7 +243,7 @@ static void put_format(sqlite3_context *c, struct moment m, const char *format)
 
 static void date_format(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment m;
+	struct unix_time m;
 
 	(void)n;
 	if (parse(values[0], &m))
@@ -256,9 +256,9 @@ static void from_unixtime(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (sqlite3_value_type(values[0]) == SQLITE_NULL || seconds < -1e12 || seconds > 1e12)
 		return;
-	struct moment m = {.us = sqlite3_value_type(values[0]) == SQLITE_INTEGER
-					 ? sqlite3_value_int64(values[0]) * SECOND_US
-					 : (int64_t)(seconds * 1e6)};
+	struct unix_time m = {.us = sqlite3_value_type(values[0]) == SQLITE_INTEGER
+					    ? sqlite3_value_int64(values[0]) * SECOND_US
+					    : (int64_t)(seconds * 1e6)};
 	if (n > 1)
 		put_format(c, m, (const char *)sqlite3_value_text(values[1]));
 	else
@@ -302,7 +302,7 @@ static int days_in_month(int64_t year, int month)
 static void shift(sqlite3_context *c, sqlite3_value *moment, sqlite3_value *number,
 		  sqlite3_value *unit)
 {
-	struct moment m;
+	struct unix_time m;
 	int months;
 	double count = sqlite3_value_double(number);
 
@@ -344,7 +344,7 @@ static void timestampadd(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void timestampdiff(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment a, b;
+	struct unix_time a, b;
 	int months;
 
 	(void)n;
@@ -369,7 +369,7 @@ static void timestampdiff(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void datediff(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment a, b;
+	struct unix_time a, b;
 
 	(void)n;
 	if (parse(values[0], &a) && parse(values[1], &b))
@@ -401,7 +401,7 @@ static int64_t part_of(const struct civil *v, const char *part)
 static void date_part(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *part = sqlite3_user_data(c);
-	struct moment m;
+	struct unix_time m;
 
 	if (!part)
 		part = (const char *)sqlite3_value_text(values[0]);
@@ -413,7 +413,7 @@ static void date_part(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void name_of(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment m;
+	struct unix_time m;
 
 	(void)n;
 	if (!parse(values[0], &m))
@@ -426,7 +426,7 @@ static void name_of(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void last_day(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct moment m;
+	struct unix_time m;
 
 	(void)n;
 	if (!parse(values[0], &m))

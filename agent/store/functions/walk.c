@@ -12,7 +12,7 @@
 enum search { FORWARD, BACKWARD, NULLS, SEARCHES_N };
 
 /* What the heap holds. */
-struct part {
+struct walk_entry {
 	enum { ROW, EQUAL, BRANCH } kind; /* EQUAL: a branch whose texts are all the same */
 	int type;			  /* of its values */
 	int64_t rowid;
@@ -21,7 +21,7 @@ struct part {
 	uint8_t bytes[];
 };
 
-struct walk {
+struct index_walk {
 	sqlite3 *db;
 	enum letters_order order;
 	enum walk_way way;
@@ -30,11 +30,11 @@ struct walk {
 	bool has_least, has_most;
 	sqlite3_stmt *searches[SEARCHES_N];
 	struct buf behind; /* the first text that may follow a branch */
-	struct part **heap;
+	struct walk_entry **heap;
 	size_t heap_n, heap_cap;
-	struct part *current; /* whose rows are being returned */
-	sqlite3_stmt *rows;   /* … if it has several */
-	int rc;		      /* the first error */
+	struct walk_entry *current; /* whose rows are being returned */
+	sqlite3_stmt *rows;	    /* … if it has several */
+	int rc;			    /* the first error */
 };
 
 /* --- the index --- */
@@ -70,7 +70,7 @@ void walk_span(enum letters_order order, struct slice bound, bool most, struct b
 }
 
 /* Begins a search at the text, or before it if it goes backward. NULL: an error. */
-static sqlite3_stmt *search(struct walk *w, enum search which, struct slice text)
+static sqlite3_stmt *search(struct index_walk *w, enum search which, struct slice text)
 {
 	static const char *const forms[] = {
 		[FORWARD] = "COLLATE NOCASE>=?1 ORDER BY 2 COLLATE NOCASE",
@@ -92,7 +92,7 @@ static sqlite3_stmt *search(struct walk *w, enum search which, struct slice text
 	return w->rc ? NULL : *stmt;
 }
 
-static bool step(struct walk *w, sqlite3_stmt *stmt, struct walk_row *ret)
+static bool step(struct index_walk *w, sqlite3_stmt *stmt, struct walk_row *ret)
 {
 	int rc = w->rc ? w->rc : sqlite3_step(stmt);
 
@@ -109,16 +109,18 @@ static bool step(struct walk *w, sqlite3_stmt *stmt, struct walk_row *ret)
 
 /* --- the heap --- */
 
-static struct part *part_new(struct walk *w, const struct walk_row *first, struct slice last)
+static struct walk_entry *part_new(struct index_walk *w, const struct walk_row *first,
+				   struct slice last)
 {
 	size_t n = first->value.n;
-	struct part *p = malloc(sizeof *p + n + last.n + 2);
+	struct walk_entry *p = malloc(sizeof *p + n + last.n + 2);
 
 	if (!p) {
 		w->rc = SQLITE_NOMEM;
 		return NULL;
 	}
-	*p = (struct part){.kind = ROW, .type = first->type, .rowid = first->rowid, .shared_n = n};
+	*p = (struct walk_entry){
+		.kind = ROW, .type = first->type, .rowid = first->rowid, .shared_n = n};
 	*(uint8_t *)mempcpy(p->bytes, first->value.p, n) = 0;
 	*(uint8_t *)mempcpy(p->bytes + n + 1, last.p, last.n) = 0;
 	p->first = slice_of(p->bytes, n);
@@ -126,18 +128,19 @@ static struct part *part_new(struct walk *w, const struct walk_row *first, struc
 	return p;
 }
 
-static struct letters_place place_of(const struct part *p, int side)
+static struct letters_place place_of(const struct walk_entry *p, int side)
 {
 	return (struct letters_place){slice_of(p->first.p, p->shared_n),
 				      p->kind == BRANCH ? side : LETTERS_AT};
 }
 
-static int rank(const struct part *p)
+static int rank(const struct walk_entry *p)
 {
 	return p->type == SQLITE_NULL ? 0 : p->type == SQLITE_BLOB ? 2 : 1;
 }
 
-static bool comes_before(const struct walk *w, const struct part *a, const struct part *b)
+static bool comes_before(const struct index_walk *w, const struct walk_entry *a,
+			 const struct walk_entry *b)
 {
 	int side = w->way == WALK_DOWN ? LETTERS_BEHIND : LETTERS_BEFORE, by = rank(a) - rank(b);
 
@@ -155,7 +158,7 @@ static bool comes_before(const struct walk *w, const struct part *a, const struc
 }
 
 /* Is the first place within the lower bound, and the second one within the upper? */
-static bool is_within(const struct walk *w, struct letters_place a, struct letters_place b)
+static bool is_within(const struct index_walk *w, struct letters_place a, struct letters_place b)
 {
 	struct letters_place least = {buf_slice(&w->least), LETTERS_BEFORE},
 			     most = {buf_slice(&w->most), LETTERS_BEHIND};
@@ -165,16 +168,16 @@ static bool is_within(const struct walk *w, struct letters_place a, struct lette
 }
 
 /* Does SQLite read these texts by itself? */
-static bool is_in_span(const struct walk *w, struct slice first, struct slice behind)
+static bool is_in_span(const struct index_walk *w, struct slice first, struct slice behind)
 {
 	return w->way == WALK_REST && nocase(first, buf_slice(&w->span_from)) >= 0 &&
 	       nocase(behind, buf_slice(&w->span_to)) <= 0;
 }
 
 /* Drops what is outside of the bounds. */
-static void push(struct walk *w, struct part *take_part)
+static void push(struct index_walk *w, struct walk_entry *take_part)
 {
-	struct part *p = take_part;
+	struct walk_entry *p = take_part;
 
 	if (p && !ARRAY_RESERVE(w->heap, w->heap_cap, w->heap_n + 1))
 		w->rc = SQLITE_NOMEM;
@@ -190,9 +193,9 @@ static void push(struct walk *w, struct part *take_part)
 	w->heap[at] = p;
 }
 
-static struct part *pop(struct walk *w)
+static struct walk_entry *pop(struct index_walk *w)
 {
-	struct part *top = w->heap[0], *p = w->heap[--w->heap_n];
+	struct walk_entry *top = w->heap[0], *p = w->heap[--w->heap_n];
 	size_t at = 0;
 
 	for (size_t next = 1; next < w->heap_n; at = next, next = 2 * at + 1) {
@@ -226,7 +229,7 @@ static size_t branch_of(const struct walk_row *row, size_t shared_n)
 }
 
 /* Sets w->behind. A branch that `ends` contains only its prefix. */
-static void find_behind(struct walk *w, struct slice beginning, bool ends)
+static void find_behind(struct index_walk *w, struct slice beginning, bool ends)
 {
 	buf_clear(&w->behind);
 	buf_append(&w->behind, beginning.p, beginning.n);
@@ -238,7 +241,7 @@ static void find_behind(struct walk *w, struct slice beginning, bool ends)
 }
 
 /* Of the branch that ends before w->behind. */
-static bool is_wanted(const struct walk *w, struct slice beginning)
+static bool is_wanted(const struct index_walk *w, struct slice beginning)
 {
 	return !is_in_span(w, beginning, buf_slice(&w->behind)) &&
 	       is_within(w, (struct letters_place){beginning, LETTERS_BEHIND},
@@ -246,14 +249,14 @@ static bool is_wanted(const struct walk *w, struct slice beginning)
 }
 
 /* Pushes the branch from this row to w->behind, with its longest common prefix. */
-static void push_branch(struct walk *w, const struct part *row)
+static void push_branch(struct index_walk *w, const struct walk_entry *row)
 {
 	struct walk_row first = {row->rowid, row->type, row->first}, last;
 	size_t at = 0, n;
 
 	if (!step(w, search(w, BACKWARD, buf_slice(&w->behind)), &last))
 		return;
-	struct part *p = part_new(w, &first, last.value);
+	struct walk_entry *p = part_new(w, &first, last.value);
 	if (!p)
 		return;
 	while ((n = character_at(p->first, at)) && at + n <= p->last.n &&
@@ -269,10 +272,10 @@ static void push_branch(struct walk *w, const struct part *row)
 
 /* Takes the branch that starts at *row, with the given prefix length, and sets *row to the row
  * after it. false: there is none. */
-static bool take_branch(struct walk *w, struct walk_row *row, size_t n, bool ends)
+static bool take_branch(struct index_walk *w, struct walk_row *row, size_t n, bool ends)
 {
 	struct slice beginning = slice_of(row->value.p, n);
-	struct part *few[FEW];
+	struct walk_entry *few[FEW];
 	size_t few_n = 0;
 	bool more = true, within = true;
 
@@ -294,7 +297,7 @@ static bool take_branch(struct walk *w, struct walk_row *row, size_t n, bool end
 	return within ? step(w, search(w, FORWARD, buf_slice(&w->behind)), row) : more;
 }
 
-static bool has_row(const struct part *p, const struct walk_row *row)
+static bool has_row(const struct walk_entry *p, const struct walk_row *row)
 {
 	return p->type == SQLITE_NULL ||
 	       (row->type == SQLITE_TEXT && nocase(row->value, p->first) >= 0 &&
@@ -302,7 +305,7 @@ static bool has_row(const struct part *p, const struct walk_row *row)
 }
 
 /* NULL: the whole index. */
-static void split(struct walk *w, const struct part *branch)
+static void split(struct index_walk *w, const struct walk_entry *branch)
 {
 	size_t shared_n = branch ? branch->shared_n : 0;
 	struct walk_row row;
@@ -322,7 +325,7 @@ static void split(struct walk *w, const struct part *branch)
 /* --- rows --- */
 
 /* Starts reading the part's rows in index order, if that order is acceptable. */
-static sqlite3_stmt *read_whole(struct walk *w, const struct part *p)
+static sqlite3_stmt *read_whole(struct index_walk *w, const struct walk_entry *p)
 {
 	if (p->type == SQLITE_NULL)
 		return search(w, NULLS, p->first);
@@ -333,7 +336,7 @@ static sqlite3_stmt *read_whole(struct walk *w, const struct part *p)
 				   : search(w, FORWARD, p->first);
 }
 
-int walk_next(struct walk *w, struct walk_row *ret_row)
+int walk_next(struct index_walk *w, struct walk_row *ret_row)
 {
 	while (!w->rows || !step(w, w->rows, ret_row) || !has_row(w->current, ret_row)) {
 		free(w->current);
@@ -341,7 +344,7 @@ int walk_next(struct walk *w, struct walk_row *ret_row)
 		w->rows = NULL;
 		if (w->rc || w->heap_n == 0)
 			return w->rc ? w->rc : SQLITE_DONE;
-		const struct part *p = w->current = pop(w);
+		const struct walk_entry *p = w->current = pop(w);
 		if (p->kind == ROW) {
 			*ret_row = (struct walk_row){p->rowid, p->type, p->first};
 			break;
@@ -352,29 +355,29 @@ int walk_next(struct walk *w, struct walk_row *ret_row)
 	return SQLITE_ROW;
 }
 
-static void push_nulls(struct walk *w)
+static void push_nulls(struct index_walk *w)
 {
 	struct walk_row none = {.type = SQLITE_NULL, .value = slice_str("")};
-	struct part *p = part_new(w, &none, none.value);
+	struct walk_entry *p = part_new(w, &none, none.value);
 
 	if (p)
 		p->kind = EQUAL;
 	push(w, p);
 }
 
-int walk_new(struct walk **ret_walk, sqlite3 *db, const struct walk_options *o)
+int walk_new(struct index_walk **ret_walk, sqlite3 *db, const struct walk_options *o)
 {
-	struct walk *w = calloc(1, sizeof *w);
+	struct index_walk *w = calloc(1, sizeof *w);
 
 	if (!w)
 		return SQLITE_NOMEM;
-	*w = (struct walk){.db = db,
-			   .order = o->order,
-			   .way = o->way,
-			   .table = strdup(o->table),
-			   .column = strdup(o->column),
-			   .has_least = o->least.p != NULL,
-			   .has_most = o->most.p != NULL};
+	*w = (struct index_walk){.db = db,
+				 .order = o->order,
+				 .way = o->way,
+				 .table = strdup(o->table),
+				 .column = strdup(o->column),
+				 .has_least = o->least.p != NULL,
+				 .has_most = o->most.p != NULL};
 	struct buf *texts[] = {&w->least, &w->most, &w->span_from, &w->span_to, &w->behind};
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
 		buf_init(texts[i], (size_t)sqlite3_limit(db, SQLITE_LIMIT_LENGTH, -1) + 1);
@@ -396,7 +399,7 @@ int walk_new(struct walk **ret_walk, sqlite3 *db, const struct walk_options *o)
 	return rc;
 }
 
-void walk_free(struct walk *w)
+void walk_free(struct index_walk *w)
 {
 	if (!w)
 		return;

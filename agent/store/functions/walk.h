@@ -39,12 +39,12 @@ struct walk_row {
 	struct slice value;
 };
 
-struct walk;
+struct index_walk;
 
-int walk_new(struct walk **ret_walk, sqlite3 *db, const struct walk_options *o);
-void walk_free(struct walk *w);
+int walk_new(struct index_walk **ret_walk, sqlite3 *db, const struct walk_options *o);
+void walk_free(struct index_walk *w);
 /* SQLITE_ROW, with a row that is valid until the next call; SQLITE_DONE; or an error. */
-int walk_next(struct walk *w, struct walk_row *ret_row);
+int walk_next(struct index_walk *w, struct walk_row *ret_row);
 
 /* The approximate index range of the ASCII strings between two bounds: its first string, or with
  * `most` the first one after it. SQLite reads that range faster by itself. */

@@ -11,7 +11,7 @@
 #define DENSE_ROWS 32 /* for each value: from there on, searching is cheaper than reading on */
 #define MARK_BYTES_MAX (HINT_NAME_MAX + 128) /* by which the text grows for a mark */
 
-static bool is_dense(const struct marked *m, const struct mark *k)
+static bool is_dense(const struct marked *m, const struct hint_mark *k)
 {
 	char column[HINT_NAME_MAX];
 
@@ -32,7 +32,7 @@ static void take_search(void *ctx, sqlite3_stmt *stmt)
 
 /* Evaluates the first two arguments of the marked call; or NULL. The query names the table, so it
  * fails if the client may not read that. */
-static struct fulltext_query *read_search(const struct marked *m, const struct mark *k)
+static struct fulltext_query *read_search(const struct marked *m, const struct hint_mark *k)
 {
 	struct fulltext_query *query = NULL;
 	size_t at = 0;
@@ -52,7 +52,7 @@ static struct fulltext_query *read_search(const struct marked *m, const struct m
 	return query;
 }
 
-static void find_words(const struct marked *m, struct mark *k, struct hinted *h)
+static void find_words(const struct marked *m, struct hint_mark *k, struct hinted *h)
 {
 	struct fulltext_query *q =
 		h->statement.params_n < SQL_PARAMS_MAX ? read_search(m, k) : NULL;
@@ -77,7 +77,7 @@ static void find_words(const struct marked *m, struct mark *k, struct hinted *h)
 
 /* --- the new query --- */
 
-static bool put_mark(const struct mark *k, struct buf *text)
+static bool put_mark(const struct hint_mark *k, struct buf *text)
 {
 	if (k->kind == HINTED_TOTALS && k->param) {
 		buf_printf(text, "?%u", k->param);
@@ -103,7 +103,7 @@ static bool put_text(const struct marked *m, struct buf *text)
 	bool changed = false;
 	size_t at = 0;
 
-	for (const struct mark *k = m->marks; k < m->marks + m->n; k++) {
+	for (const struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
 		size_t from = (size_t)(k->inside.p - sql.p);
 		buf_append(text, sql.p + at, from - at);
 		at = from + k->inside.n;
@@ -130,7 +130,7 @@ static bool rewrite(struct marked *m, struct hinted *h)
 	if (!put_params(m->q, &h->params))
 		return false;
 	race_run(m);
-	for (struct mark *k = m->marks; k < m->marks + m->n; k++) {
+	for (struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
 		if (k->kind == HINTED_DENSE)
 			k->dropped = is_dense(m, k);
 		if (k->kind == HINTED_WORDS || k->kind == HINTED_TOTALS)

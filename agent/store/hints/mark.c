@@ -11,14 +11,14 @@ void mark_find(struct marked *m)
 	struct rd hints = rd_of(m->q->descriptor.hints);
 
 	for (struct hint h = {0}; m->n < HINT_MARKS_MAX && hint_next(&hints, m->q->text, &h);) {
-		struct mark *k = &m->marks[m->n];
+		struct hint_mark *k = &m->marks[m->n];
 		size_t at = 0;
 		struct token table = token_next(h.arguments, &at),
 			     alias = token_next(h.arguments, &at);
-		*k = (struct mark){.kind = h.kind,
-				   .alias = alias.text,
-				   .arguments = slice_from(h.arguments, at),
-				   .inside = slice_of(m->q->text.p + h.from, h.to - h.from)};
+		*k = (struct hint_mark){.kind = h.kind,
+					.alias = alias.text,
+					.arguments = slice_from(h.arguments, at),
+					.inside = slice_of(m->q->text.p + h.from, h.to - h.from)};
 		m->n += alias.kind == TOKEN_QUOTED &&
 			token_name(table, false, k->table, sizeof k->table) &&
 			!strchr(k->table, '@') && strncasecmp(k->table, "drover_", 7) != 0;

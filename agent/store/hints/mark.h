@@ -8,7 +8,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/hint.h"
 
-struct mark {
+struct hint_mark {
 	enum hint_kind kind;
 	char table[HINT_NAME_MAX];
 	struct slice alias;	/* quoted */
@@ -24,7 +24,7 @@ struct marked {
 	struct connection *c;
 	const struct sql_statement *q;
 	uint32_t denied;
-	struct mark marks[HINT_MARKS_MAX];
+	struct hint_mark marks[HINT_MARKS_MAX];
 	unsigned n;
 };
 

@@ -13,18 +13,18 @@
 #define LOSER 0.5
 #define LOSER_TO_ORDER 0.9
 
-struct numbers {
+struct race_numbers {
 	int64_t query, keys, limit, ordered;
 };
 
 struct runner {
-	struct mark *last; /* of its conditions; NULL: there is no such key */
-	struct buf sql;	   /* without the number after OFFSET */
+	struct hint_mark *last; /* of its conditions; NULL: there is no such key */
+	struct buf sql;		/* without the number after OFFSET */
 	double table_rows, rows_max;
 	double rows; /* upper bound; 0: not known */
 };
 
-static struct numbers numbers_of(const struct mark *k)
+static struct race_numbers numbers_of(const struct hint_mark *k)
 {
 	int64_t n[4];
 	size_t at = 0;
@@ -33,10 +33,10 @@ static struct numbers numbers_of(const struct mark *k)
 		struct token t = token_next(k->arguments, &at);
 		n[i] = t.kind == TOKEN_OTHER ? number_read_int(t.text) : 0;
 	}
-	return (struct numbers){n[0], n[1], n[2], n[3]};
+	return (struct race_numbers){n[0], n[1], n[2], n[3]};
 }
 
-static void add_condition(struct marked *m, struct runner *r, struct mark *k, int64_t limit)
+static void add_condition(struct marked *m, struct runner *r, struct hint_mark *k, int64_t limit)
 {
 	if (!r->last) {
 		r->table_rows = (double)estimate_rows(m, k->table, NULL);
@@ -98,7 +98,7 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 /* `r` has taken part in the race, which some key may have `won`. */
 static void tell(struct marked *m, int64_t query, const struct runner *r, bool won)
 {
-	for (struct mark *k = m->marks; k < m->marks + m->n; k++) {
+	for (struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
 		if (k->kind == HINTED_FEW && r->rows && numbers_of(k).query == query)
 			k->dropped |= r->rows < (double)estimate_rows(m, k->table, NULL);
 		if (k->kind == HINTED_MANY && numbers_of(k).query == query)
@@ -109,11 +109,11 @@ static void tell(struct marked *m, int64_t query, const struct runner *r, bool w
 /* The race of the marks that belong to the same SELECT as the one at `first`. */
 static void run_one(struct marked *m, unsigned first, bool *seen)
 {
-	struct numbers race = numbers_of(&m->marks[first]);
+	struct race_numbers race = numbers_of(&m->marks[first]);
 	struct runner runners[HINT_KEYS_MAX] = {0};
 
 	for (unsigned i = first; i < m->n; i++) {
-		struct numbers n = numbers_of(&m->marks[i]);
+		struct race_numbers n = numbers_of(&m->marks[i]);
 		if (m->marks[i].kind != HINTED_KEY || n.query != race.query)
 			continue;
 		seen[i] = true;

@@ -214,12 +214,12 @@ static bool fits(const struct word_index *x)
 	return !x->postings.failed && !x->indexed.failed && size_of(x) <= WORD_INDEX_BYTES_MAX;
 }
 
-struct texts {
+struct indexed_texts {
 	struct fulltext_row row;
 	char numbers[FULLTEXT_COLUMNS_MAX][NUMBER_TEXT_MAX];
 };
 
-static const struct fulltext_row *texts_of(sqlite3_stmt *rows, struct texts *t)
+static const struct fulltext_row *texts_of(sqlite3_stmt *rows, struct indexed_texts *t)
 {
 	t->row.n = (size_t)sqlite3_column_count(rows) - 1;
 	for (size_t i = 0; i < t->row.n; i++)
@@ -239,7 +239,7 @@ static void add_row(struct word_index *x, sqlite3_stmt *rows)
 	int64_t rowid = sqlite3_column_int64(rows, 0);
 	struct fulltext_word w = {.weights = x->weights};
 	uint64_t hash = 0;
-	struct texts t;
+	struct indexed_texts t;
 
 	texts_of(rows, &t);
 	for (size_t i = 0; i < t.row.n; i++)
@@ -511,7 +511,7 @@ static bool count(struct word_index *x, struct connection *c, uint64_t state,
 {
 	struct row_list unsure = {0};
 	sqlite3_stmt *rows = NULL;
-	struct texts t;
+	struct indexed_texts t;
 
 	if (connection_should_stop(c) || !enter(x, c, state))
 		return false;

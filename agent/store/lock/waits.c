@@ -17,7 +17,7 @@ static bool precedes(const struct waiter *w, struct asker who, const struct lock
 	return false;
 }
 
-struct search {
+struct deadlock_search {
 	struct locks *locks;
 	struct asker goal;
 	bool through_queue;
@@ -25,7 +25,7 @@ struct search {
 };
 
 /* Whether `who` waits for the goal, directly or not. Each owner and waiter is visited once. */
-static bool reaches(const struct search *s, struct asker who, const struct lock_request *q)
+static bool reaches(const struct deadlock_search *s, struct asker who, const struct lock_request *q)
 {
 	if ((who.owner && who.owner == s->goal.owner) ||
 	    (who.waiter && who.waiter == s->goal.waiter))
@@ -60,8 +60,9 @@ size_t waits_blockers(struct locks *l, struct asker who, const struct lock_reque
 			return n;
 	}
 	for (struct waiter *w = l->queue; !n && w && w != who.waiter; w = w->next)
-		if (precedes(w, who, q) && !reaches(&(struct search){l, who, true, ++l->searches},
-						    (struct asker){w->owner, w}, w->wanted))
+		if (precedes(w, who, q) &&
+		    !reaches(&(struct deadlock_search){l, who, true, ++l->searches},
+			     (struct asker){w->owner, w}, w->wanted))
 			ret_list[n++] = (struct blocker){{w->owner, w}, w->wanted->mode};
 	return n;
 }
@@ -96,7 +97,7 @@ bool waits_blocked_set(struct locks *l, struct asker who, const struct write_set
 
 bool waits_begin(struct locks *l, struct lock_owner *me, const struct lock_request *q)
 {
-	struct search s = {.locks = l, .goal.owner = me, .number = ++l->searches};
+	struct deadlock_search s = {.locks = l, .goal.owner = me, .number = ++l->searches};
 
 	for (const struct lock *k = NULL; (k = locks_next(l, q->name, k));)
 		if (k->owner != me && locks_exclude(k->modes, q->mode) &&

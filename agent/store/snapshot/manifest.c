@@ -364,7 +364,7 @@ int manifest_load(struct manifest *ret, const struct disk *d, const char *dir, s
 
 /* --- what it says of the files --- */
 
-struct check {
+struct manifest_check {
 	const struct disk *disk;
 	bool (*stop)(void *ctx);
 	void *ctx;
@@ -373,7 +373,7 @@ struct check {
 	uint8_t *piece;
 };
 
-static int hash_file(struct check *c, struct disk_file *f, uint64_t bytes, struct err *e)
+static int hash_file(struct manifest_check *c, struct disk_file *f, uint64_t bytes, struct err *e)
 {
 	c->disk->will_read(f, 0, bytes);
 	for (uint64_t at = 0; at < bytes;) {
@@ -392,8 +392,8 @@ static int hash_file(struct check *c, struct disk_file *f, uint64_t bytes, struc
 	return 0;
 }
 
-static int check_open_file(struct check *c, const struct manifest_file *want, struct disk_file *f,
-			   struct err *e)
+static int check_open_file(struct manifest_check *c, const struct manifest_file *want,
+			   struct disk_file *f, struct err *e)
 {
 	XXH128_canonical_t canonical;
 	uint64_t bytes = 0;
@@ -420,7 +420,7 @@ int manifest_verify_file(const struct manifest_file *want, const struct disk *d,
 			 bool (*stop)(void *ctx), void *ctx, struct err *e)
 {
 	char path[PATH_BYTES], name[MANIFEST_FILE_NAME_MAX];
-	struct check c = {.disk = d, .stop = stop, .ctx = ctx, .path = path};
+	struct manifest_check c = {.disk = d, .stop = stop, .ctx = ctx, .path = path};
 	struct disk_file *f = NULL;
 
 	manifest_file_name(want->ns, name);

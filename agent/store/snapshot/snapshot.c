@@ -15,7 +15,7 @@ enum row_state {
 	ROW_FAILED, /* its state could not be held */
 };
 
-struct row {
+struct snapshot_row {
 	struct namespace *ns;
 	enum row_state state;
 	struct pinned *pinned;
@@ -27,7 +27,7 @@ struct store_snapshot {
 	char *dir; /* the store's directory when the snapshot began */
 	uint64_t index;
 	uint64_t findings; /* the store's, at the beginning */
-	struct row *rows;
+	struct snapshot_row *rows;
 	size_t n;
 	struct err failed; /* why a row is ROW_FAILED */
 	_Atomic uint64_t done_bytes, total_bytes;
@@ -61,7 +61,7 @@ static int list_rows(struct store *s, struct store_snapshot *p, struct err *e)
 		if (ns->open && ns->applied > p->index)
 			return err_set(e, ERR_BUSY,
 				       "the log is still being replayed after startup");
-		p->rows[p->n++] = (struct row){.ns = ns};
+		p->rows[p->n++] = (struct snapshot_row){.ns = ns};
 		total += ns->data_bytes;
 	}
 	atomic_store(&p->total_bytes, total);
@@ -150,7 +150,7 @@ void state_unpin(struct namespace *ns)
 	pthread_mutex_unlock(&ns->store->lock);
 }
 
-static int open_row(struct store_snapshot *p, struct row *row, struct err *e)
+static int open_row(struct store_snapshot *p, struct snapshot_row *row, struct err *e)
 {
 	struct store *s = p->store;
 	char path[STORE_PATH_MAX];
@@ -173,7 +173,7 @@ static int open_row(struct store_snapshot *p, struct row *row, struct err *e)
 	return code;
 }
 
-static void hold_row(struct store_snapshot *p, struct row *row)
+static void hold_row(struct store_snapshot *p, struct snapshot_row *row)
 {
 	struct err e = {0};
 
@@ -190,7 +190,7 @@ static void hold_row(struct store_snapshot *p, struct row *row)
 		state_unpin(row->ns);
 }
 
-static void let_go(struct row *row)
+static void let_go(struct snapshot_row *row)
 {
 	if (!row->pinned)
 		return;
@@ -202,7 +202,7 @@ static void let_go(struct row *row)
 static int by_namespace(const void *key, const void *row)
 {
 	const struct namespace *ns = key;
-	const struct row *r = row;
+	const struct snapshot_row *r = row;
 
 	return ns->id < r->ns->id ? -1 : ns->id > r->ns->id;
 }
@@ -213,7 +213,8 @@ void state_before_write(struct namespace *ns)
 
 	pthread_mutex_lock(&s->pinning);
 	for (struct store_snapshot *p = s->snapshots; p; p = p->next) {
-		struct row *row = bsearch(ns, p->rows, p->n, sizeof *p->rows, by_namespace);
+		struct snapshot_row *row =
+			bsearch(ns, p->rows, p->n, sizeof *p->rows, by_namespace);
 		if (row)
 			hold_row(p, row);
 	}
@@ -254,14 +255,14 @@ static void copied(void *ctx, uint64_t bytes)
 
 /* Whether no entry has changed the namespace. It has a file only because of a failed attempt, and
  * the first schema is created on every node anyway. */
-static bool untouched(const struct store *s, const struct row *row)
+static bool untouched(const struct store *s, const struct snapshot_row *row)
 {
 	return !row->pinned || (pinned_applied(row->pinned) == 0 &&
 				!(s->first_schema && row->ns->id == s->o.first_schema_ns));
 }
 
-static int copy_row(struct store_snapshot *p, struct row *row, const char *dir, struct manifest *m,
-		    struct err *e)
+static int copy_row(struct store_snapshot *p, struct snapshot_row *row, const char *dir,
+		    struct manifest *m, struct err *e)
 {
 	struct store *s = p->store;
 	struct manifest_file *f = &m->files[m->files_n];

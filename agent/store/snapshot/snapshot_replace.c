@@ -103,7 +103,7 @@ int store_snapshot_adopt(const char *dir, const struct store_options *o, const s
 
 /* --- moving --- */
 
-struct found {
+struct found_namespaces {
 	struct store *s;
 	uint64_t *ids;
 	size_t n;
@@ -111,7 +111,7 @@ struct found {
 
 static int note_file(void *ctx, const char *name, struct err *e)
 {
-	struct found *all = ctx;
+	struct found_namespaces *all = ctx;
 	struct namespace *ns;
 	uint64_t id;
 
@@ -149,7 +149,7 @@ static int by_id(const void *a, const void *b)
 
 /* Assigns the files found to the namespaces. One that was dropped in the meantime loses its
  * file. */
-static void take_file(struct namespace *ns, const struct found *all)
+static void take_file(struct namespace *ns, const struct found_namespaces *all)
 {
 	if (!all->n || !bsearch(&ns->id, all->ids, all->n, sizeof *all->ids, by_id))
 		return;
@@ -172,7 +172,8 @@ static void close_old(struct namespace *ns)
 	namespace_close(ns);
 }
 
-static void move(struct store *s, char *take_dir, uint64_t durable, const struct found *all)
+static void move(struct store *s, char *take_dir, uint64_t durable,
+		 const struct found_namespaces *all)
 {
 	char *before = s->dir;
 
@@ -198,7 +199,8 @@ static void move(struct store *s, char *take_dir, uint64_t durable, const struct
 }
 
 /* Before the move, since readers open the files by themselves. */
-static int open_derived(struct store *s, const char *dir, const struct found *all, struct err *e)
+static int open_derived(struct store *s, const char *dir, const struct found_namespaces *all,
+			struct err *e)
 {
 	int code = 0;
 
@@ -219,7 +221,7 @@ static int open_derived(struct store *s, const char *dir, const struct found *al
 
 int store_replace(struct store *s, const char *dir, struct err *e)
 {
-	struct found all = {.s = s};
+	struct found_namespaces all = {.s = s};
 	struct err local = {0};
 	uint64_t durable = 0;
 	char *copy;

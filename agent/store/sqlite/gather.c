@@ -9,14 +9,14 @@
 #define GATHERED_BYTES (64u << 10)
 #define BLOCK_BYTES 4096u
 
-void gather_done(struct gather *g)
+void gather_done(struct write_gather *g)
 {
 	free(g->bytes);
 	g->bytes = NULL;
 	g->n = 0;
 }
 
-int gather_flush(struct gather *g, sqlite3_file *wal)
+int gather_flush(struct write_gather *g, sqlite3_file *wal)
 {
 	int rc = SQLITE_OK;
 
@@ -32,7 +32,7 @@ int gather_flush(struct gather *g, sqlite3_file *wal)
 	return rc;
 }
 
-int gather_before_read(struct gather *g, sqlite3_file *wal)
+int gather_before_read(struct write_gather *g, sqlite3_file *wal)
 {
 	int rc = gather_flush(g, wal);
 
@@ -42,7 +42,7 @@ int gather_before_read(struct gather *g, sqlite3_file *wal)
 
 /* Writes without collecting. A frame header written like this must be followed by its page in the
  * same way; or by no page, when SQLite corrects checksums. */
-static int write_through(struct gather *g, sqlite3_file *wal, const void *from, int n,
+static int write_through(struct write_gather *g, sqlite3_file *wal, const void *from, int n,
 			 sqlite3_int64 at)
 {
 	int rc = gather_flush(g, wal);
@@ -62,7 +62,8 @@ static bool ends_commit(const void *header)
 	return memcmp((const uint8_t *)header + FRAME_SIZE_AT, none, sizeof none) != 0;
 }
 
-int gather_write(struct gather *g, sqlite3_file *wal, const void *from, int n, sqlite3_int64 at)
+int gather_write(struct write_gather *g, sqlite3_file *wal, const void *from, int n,
+		 sqlite3_int64 at)
 {
 	bool last = g->commits;
 	int rc = SQLITE_OK;

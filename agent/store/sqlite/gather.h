@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 /* Initially all zero. */
-struct gather {
+struct write_gather {
 	/* End of the last written page: writes that continue there are collected; 0: none are. */
 	sqlite3_int64 end;
 	uint8_t *bytes; /* collected bytes before `end`, not written yet; NULL: none */
@@ -31,11 +31,12 @@ struct gather {
 	bool commits; /* the last frame header belongs to a commit's last page, which comes next */
 };
 
-int gather_write(struct gather *g, sqlite3_file *wal, const void *from, int n, sqlite3_int64 at);
+int gather_write(struct write_gather *g, sqlite3_file *wal, const void *from, int n,
+		 sqlite3_int64 at);
 /* Call one of these before any other operation on the file. */
-int gather_flush(struct gather *g, sqlite3_file *wal);
-int gather_before_read(struct gather *g, sqlite3_file *wal);
+int gather_flush(struct write_gather *g, sqlite3_file *wal);
+int gather_before_read(struct write_gather *g, sqlite3_file *wal);
 /* Data that is still collected when the file is closed belongs to no commit. */
-void gather_done(struct gather *g);
+void gather_done(struct write_gather *g);
 
 #endif

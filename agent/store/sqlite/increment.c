@@ -5,7 +5,7 @@
 #include <strings.h>
 #include <string.h>
 
-struct reading {
+struct increment_parser {
 	struct slice text;
 	size_t at;
 	struct slice token; /* the current one; n 0: the end */
@@ -13,17 +13,17 @@ struct reading {
 	struct buf *out;
 };
 
-static void next(struct reading *r)
+static void next(struct increment_parser *r)
 {
 	r->token = token_next(r->text, &r->at).text;
 }
 
-static bool is(const struct reading *r, const char *word)
+static bool is(const struct increment_parser *r, const char *word)
 {
 	return slice_is(r->token, word);
 }
 
-static bool is_one_of(const struct reading *r, const char *const *words)
+static bool is_one_of(const struct increment_parser *r, const char *const *words)
 {
 	while (*words && !is(r, *words))
 		words++;
@@ -31,14 +31,14 @@ static bool is_one_of(const struct reading *r, const char *const *words)
 }
 
 /* Copies the text up to `from`, and writes `text` instead of the part from there to `to`. */
-static void replace(struct reading *r, size_t from, size_t to, const char *text)
+static void replace(struct increment_parser *r, size_t from, size_t to, const char *text)
 {
 	buf_append(r->out, r->text.p + r->kept, from - r->kept);
 	buf_append(r->out, text, strlen(text));
 	r->kept = to;
 }
 
-static size_t begin_of(const struct reading *r)
+static size_t begin_of(const struct increment_parser *r)
 {
 	return (size_t)(r->token.p - r->text.p);
 }
@@ -54,7 +54,7 @@ static bool has_int(struct slice word)
 }
 
 /* Reads one column, starting at its name. Stops at the comma or parenthesis after it. */
-static void read_column(struct reading *r)
+static void read_column(struct increment_parser *r)
 {
 	static const char *const behind_type[] = {
 		"constraint", "primary",	"not",	   "null",	 "unique",
@@ -94,7 +94,7 @@ static void read_column(struct reading *r)
 }
 
 /* Moves past the table's name and the opening parenthesis. */
-static bool find_columns(struct reading *r)
+static bool find_columns(struct increment_parser *r)
 {
 	bool creates = token_take(r->text, &r->at, "CREATE TABLE");
 
@@ -109,7 +109,7 @@ bool increment_reword(struct slice text, struct buf *out)
 {
 	static const char *const constraints[] = {"constraint", "primary", "unique",
 						  "check",	"foreign", NULL};
-	struct reading r = {.text = text, .out = out};
+	struct increment_parser r = {.text = text, .out = out};
 
 	if (!find_columns(&r))
 		return false;

@@ -56,7 +56,7 @@ static int fail(struct activation *a, unsigned number, const char *state, const 
 /* --- statements --- */
 
 /* Not in the connection's cache, where it could displace the statement that is running. */
-static int prepare(struct connection *c, struct fragment *f, const char *verb, struct err *e)
+static int prepare(struct connection *c, struct sql_fragment *f, const char *verb, struct err *e)
 {
 	struct statement_script script;
 	bool internal = c->internal;
@@ -82,7 +82,7 @@ static int prepare(struct connection *c, struct fragment *f, const char *verb, s
 }
 
 /* *ret_value is for sqlite3_value_free(), and stays as it is for NULL. */
-static int evaluate(struct interpreter *in, struct step *s, sqlite3_value **ret_value)
+static int evaluate(struct interpreter *in, struct interpreter_step *s, sqlite3_value **ret_value)
 {
 	struct activation *a = in->top;
 	struct connection *c = in->c;
@@ -107,7 +107,7 @@ static int evaluate(struct interpreter *in, struct step *s, sqlite3_value **ret_
 }
 
 /* Changes *next if the expression names a step. */
-static int evaluate_jump(struct interpreter *in, struct step *s, uint32_t *next)
+static int evaluate_jump(struct interpreter *in, struct interpreter_step *s, uint32_t *next)
 {
 	sqlite3_value *to = NULL;
 	int code = evaluate(in, s, &to);
@@ -118,8 +118,8 @@ static int evaluate_jump(struct interpreter *in, struct step *s, uint32_t *next)
 	return code;
 }
 
-static int write_one(struct interpreter *in, const struct step *s, struct fragment *f,
-		     int64_t *changed)
+static int write_one(struct interpreter *in, const struct interpreter_step *s,
+		     struct sql_fragment *f, int64_t *changed)
 {
 	struct activation *a = in->top;
 	struct nested_write w = {.result = SQLITE_ERROR};
@@ -158,7 +158,7 @@ static void swap_direct(sqlite3_value **list)
 	}
 }
 
-static int write_all(struct interpreter *in, struct step *s)
+static int write_all(struct interpreter *in, struct interpreter_step *s)
 {
 	struct activation *a = in->top;
 	sqlite3_value *direct = NULL;
@@ -188,7 +188,7 @@ static int run_step(struct interpreter *in)
 	if (a->at >= a->program->steps + a->program->steps_n - a->routine)
 		return err_set(&a->condition, ERR_UNSUPPORTED, "a stored program has no step %u",
 			       a->at);
-	struct step *s = &a->routine[a->at];
+	struct interpreter_step *s = &a->routine[a->at];
 	a->condition.detail.number = 0;
 	a->result = SQLITE_ERROR;
 	int code = s->writes_n ? write_all(in, s) : evaluate_jump(in, s, &next);

@@ -213,7 +213,7 @@ static void set_state(sqlite3_context *c, int n, sqlite3_value **values)
 
 /* --- cursors --- */
 
-static struct cursor *cursor_of(sqlite3_context *c, size_t i)
+static struct routine_cursor *cursor_of(sqlite3_context *c, size_t i)
 {
 	struct activation *a = current(c);
 
@@ -222,7 +222,7 @@ static struct cursor *cursor_of(sqlite3_context *c, size_t i)
 			sqlite3_result_error_nomem(c);
 			return NULL;
 		}
-		a->cursors[a->cursors_n++] = (struct cursor){.open = false};
+		a->cursors[a->cursors_n++] = (struct routine_cursor){.open = false};
 	}
 	return a ? &a->cursors[i] : NULL;
 }
@@ -232,7 +232,7 @@ static struct cursor *cursor_of(sqlite3_context *c, size_t i)
  * 'value' is column x of that row. */
 static void cursor(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct cursor *k = cursor_of(c, index_of(values[0]));
+	struct routine_cursor *k = cursor_of(c, index_of(values[0]));
 	const char *action = text_of(values[1]);
 
 	(void)n;
@@ -250,7 +250,7 @@ static void cursor(sqlite3_context *c, int n, sqlite3_value **values)
 		k->open = true;
 	} else if (strcmp(action, "reset") == 0) {
 		interpreter_clear(&k->rows);
-		*k = (struct cursor){.open = false};
+		*k = (struct routine_cursor){.open = false};
 	} else if (!interpreter_set(&k->rows, k->rows.n, values[2])) {
 		sqlite3_result_error_nomem(c);
 	}

@@ -52,7 +52,7 @@ static bool read_step(struct loaded *p, struct slice sql, size_t *at)
 		"'trigger'", "'function'",	 "'procedure'",	   "'run'",
 		"'write'",   "'write numbered'", "'write parents'"};
 	struct slice kind = token_next(sql, at).text;
-	struct step s = {.after = read_argument(sql, at)};
+	struct interpreter_step s = {.after = read_argument(sql, at)};
 
 	s.writes_n = read_argument(sql, at);
 	while (s.kind < STEP_KINDS && !slice_is(kind, kinds[s.kind]))
@@ -67,14 +67,14 @@ static bool read_step(struct loaded *p, struct slice sql, size_t *at)
 	return token_take(sql, at, ")");
 }
 
-static bool read_writes(struct loaded *p, struct step *s, struct slice sql, size_t *at)
+static bool read_writes(struct loaded *p, struct interpreter_step *s, struct slice sql, size_t *at)
 {
 	for (s->first_write = p->writes_n; p->writes_n - s->first_write < s->writes_n;) {
 		size_t from = *at;
 		if (!token_seek(sql, at, ";") || !ARRAY_GROW(p->writes, p->writes_n))
 			return false;
 		p->writes[p->writes_n++] =
-			(struct fragment){.sql = slice_of(sql.p + from, *at - from)};
+			(struct sql_fragment){.sql = slice_of(sql.p + from, *at - from)};
 	}
 	return true;
 }

@@ -16,14 +16,14 @@ enum step_kind {
 };
 
 /* An expression or a write, which is prepared when it first runs. */
-struct fragment {
+struct sql_fragment {
 	struct slice sql;
 	struct statement *st;
 };
 
-struct step {
+struct interpreter_step {
 	enum step_kind kind;
-	struct fragment expression;
+	struct sql_fragment expression;
 	uint32_t after, first_write, writes_n;
 };
 
@@ -31,8 +31,8 @@ struct loaded {
 	struct loaded *next;
 	char *trigger; /* its name; NULL: the program is a function's */
 	struct buf text;
-	struct step *steps;
-	struct fragment *writes;
+	struct interpreter_step *steps;
+	struct sql_fragment *writes;
 	uint32_t *routines; /* the first step of each */
 	uint32_t steps_n, writes_n, routines_n;
 	unsigned users;
@@ -45,7 +45,7 @@ struct values {
 	size_t n;
 };
 
-struct cursor {
+struct routine_cursor {
 	struct values rows;
 	size_t row, next; /* indexes of values */
 	bool open;
@@ -55,10 +55,10 @@ struct cursor {
 struct activation {
 	struct activation *caller;
 	struct loaded *program;
-	struct step *routine;
+	struct interpreter_step *routine;
 	uint32_t at, depth;
 	struct values registers, returned; /* its own, and those of its last callee */
-	struct cursor *cursors;
+	struct routine_cursor *cursors;
 	size_t cursors_n;
 	size_t target; /* my_target(); 0: none */
 	int64_t row_count, last_id;

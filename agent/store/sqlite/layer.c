@@ -24,9 +24,9 @@ struct layer {
 };
 
 /* A database or its WAL. */
-struct file {
-	sqlite3_file base;     /* must be first */
-	struct file *database; /* itself, unless it is a WAL */
+struct layer_file {
+	sqlite3_file base;	     /* must be first */
+	struct layer_file *database; /* itself, unless it is a WAL */
 	/* Of a database: */
 	const struct layer *layer;
 	const char *path;
@@ -38,7 +38,7 @@ struct file {
 	uint8_t salts[8]; /* of the last frame that was written to its WAL */
 	uint8_t *page;	  /* for reads of a part; NULL: there was none */
 	/* Of a WAL: */
-	struct gather gather;
+	struct write_gather gather;
 	struct unsummed unsummed;
 	sqlite3_int64 next_page_at; /* follows the last frame header that was written, */
 	uint32_t next_page;	    /* and has this number */
@@ -51,9 +51,9 @@ static _Thread_local struct err last_damage;
 static _Thread_local uint64_t damaged_pages;
 static const sqlite3_io_methods methods;
 
-static struct file *of(sqlite3_file *f)
+static struct layer_file *of(sqlite3_file *f)
 {
-	return (struct file *)f;
+	return (struct layer_file *)f;
 }
 
 static sqlite3_file *below(sqlite3_file *f)
@@ -63,7 +63,7 @@ static sqlite3_file *below(sqlite3_file *f)
 
 #define BELOW(f, method, ...) below(f)->pMethods->method(below(f), ##__VA_ARGS__)
 
-static bool is_wal(const struct file *f)
+static bool is_wal(const struct layer_file *f)
 {
 	return f->database != f;
 }
@@ -71,9 +71,9 @@ static bool is_wal(const struct file *f)
 /* --- pages --- */
 
 /* The number of the page, or of the frame in a WAL; 0: these bytes are not one whole page. */
-static uint32_t place_of(const struct file *f, int n, sqlite3_int64 at)
+static uint32_t place_of(const struct layer_file *f, int n, sqlite3_int64 at)
 {
-	const struct file *db = f->database;
+	const struct layer_file *db = f->database;
 	sqlite3_int64 first = is_wal(f) ? WAL_HEADER_BYTES + FRAME_HEADER_BYTES : 0;
 	sqlite3_int64 step = is_wal(f) ? n + FRAME_HEADER_BYTES : n;
 
@@ -84,7 +84,7 @@ static uint32_t place_of(const struct file *f, int n, sqlite3_int64 at)
 }
 
 /* Call it with each page until it returns true. */
-static bool has_checksums(struct file *db, const uint8_t *page, int n)
+static bool has_checksums(struct layer_file *db, const uint8_t *page, int n)
 {
 	if (db->checksums == CHECKSUMS_UNKNOWN &&
 	    (db->is_copy || memcmp(page, FILE_MAGIC, sizeof FILE_MAGIC) == 0)) {
@@ -98,7 +98,7 @@ static bool has_checksums(struct file *db, const uint8_t *page, int n)
 
 void layer_report(sqlite3_file *f, const struct err *e)
 {
-	struct file *db = f->pMethods == &methods ? of(f)->database : NULL;
+	struct layer_file *db = f->pMethods == &methods ? of(f)->database : NULL;
 	int moved = 0;
 
 	if (!db || !db->layer->observer)
@@ -108,7 +108,7 @@ void layer_report(sqlite3_file *f, const struct err *e)
 		db->layer->observer(db->layer->observer_ctx, &(struct layer_damage){db->path, e});
 }
 
-static int report(struct file *f, uint32_t page, bool unreadable)
+static int report(struct layer_file *f, uint32_t page, bool unreadable)
 {
 	const char *path = f->database->path, *slash = strrchr(path, '/');
 
@@ -141,14 +141,14 @@ int layer_read_unchecked(sqlite3_file *f, void *to, int n, sqlite3_int64 at)
 }
 
 /* 0: the WAL's index cannot be read. */
-static uint32_t number_at(struct file *f, uint32_t place)
+static uint32_t number_at(struct layer_file *f, uint32_t place)
 {
 	return is_wal(f) ? frames_page_in(below(&f->database->base), place) : place;
 }
 
-static int read_checked(struct file *f, void *to, int n, sqlite3_int64 at)
+static int read_checked(struct layer_file *f, void *to, int n, sqlite3_int64 at)
 {
-	struct file *db = f->database;
+	struct layer_file *db = f->database;
 	int rc = layer_read_unchecked(&f->base, to, n, at);
 	uint32_t place = place_of(f, n, at);
 
@@ -164,7 +164,7 @@ static int read_checked(struct file *f, void *to, int n, sqlite3_int64 at)
 	return checksum_holds(&db->format, number, to) ? rc : report(f, number, false);
 }
 
-static bool is_whole_frame(const struct file *f, int n, sqlite3_int64 at)
+static bool is_whole_frame(const struct layer_file *f, int n, sqlite3_int64 at)
 {
 	int bytes = n - FRAME_HEADER_BYTES;
 
@@ -175,7 +175,7 @@ static bool is_whole_frame(const struct file *f, int n, sqlite3_int64 at)
 /* For SQLite's recovery, which comes before page 1 is read. A frame's own checksum is the same for
  * every trailer (checksum.h), so it misses a torn write that has lost nothing else. Such a frame is
  * made invalid here, like any other that is torn. */
-static int read_frame(struct file *f, uint8_t *frame, int n, sqlite3_int64 at)
+static int read_frame(struct layer_file *f, uint8_t *frame, int n, sqlite3_int64 at)
 {
 	uint8_t header[CHECKSUM_FILE_HEADER_BYTES];
 	int rc = layer_read_unchecked(&f->base, frame, n, at);
@@ -194,7 +194,7 @@ static int read_frame(struct file *f, uint8_t *frame, int n, sqlite3_int64 at)
 /* Since 3.45, SQLite reads the beginning of an overflow page without the rest. */
 static int on_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at)
 {
-	struct file *f = of(file);
+	struct layer_file *f = of(file);
 	int bytes = (int)f->format.page_bytes;
 
 	if (unsummed_is_due(&f->unsummed, n, at)) {
@@ -213,7 +213,7 @@ static int on_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at)
 }
 
 /* SQLite does not use the reserved bytes, and the page belongs to this connection. */
-static void stamp(struct file *db, uint32_t number, const void *page)
+static void stamp(struct layer_file *db, uint32_t number, const void *page)
 {
 	if (!db->stamps)
 		sqlite3_randomness(sizeof db->stamps, &db->stamps);
@@ -222,7 +222,7 @@ static void stamp(struct file *db, uint32_t number, const void *page)
 }
 
 /* Writes empty pages from the end of the file up to this one. */
-static int fill_before(struct file *db, uint32_t number)
+static int fill_before(struct layer_file *db, uint32_t number)
 {
 	sqlite3_int64 size = 0, bytes = db->format.page_bytes;
 	int rc = BELOW(&db->base, xFileSize, &size);
@@ -239,7 +239,7 @@ static int fill_before(struct file *db, uint32_t number)
 	return rc;
 }
 
-static int write_database(struct file *db, const void *from, int n, sqlite3_int64 at)
+static int write_database(struct layer_file *db, const void *from, int n, sqlite3_int64 at)
 {
 	uint32_t number = db->has_wal ? 0 : place_of(db, n, at);
 	int rc = SQLITE_OK;
@@ -251,7 +251,7 @@ static int write_database(struct file *db, const void *from, int n, sqlite3_int6
 	return rc ? rc : BELOW(&db->base, xWrite, from, n, at);
 }
 
-static int write_wal(struct file *f, const void *from, int n, sqlite3_int64 at)
+static int write_wal(struct layer_file *f, const void *from, int n, sqlite3_int64 at)
 {
 	if (n == FRAME_HEADER_BYTES) {
 		if (unsummed_note(&f->unsummed, from, at))
@@ -279,7 +279,7 @@ static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
 
 const struct checksum_file *layer_checksums(sqlite3_file *f)
 {
-	const struct file *db = of(f)->database;
+	const struct layer_file *db = of(f)->database;
 
 	return db->checksums == CHECKSUMS_ON ? &db->format : NULL;
 }
@@ -423,11 +423,11 @@ static const sqlite3_io_methods methods = {
 static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *file, int flags, int *ret_flags)
 {
 	const struct layer *l = (const struct layer *)v;
-	struct file *f = of(file);
+	struct layer_file *f = of(file);
 
 	if (!name || !(flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)))
 		return l->below->xOpen(l->below, name, file, flags, ret_flags);
-	*f = (struct file){.database = f, .layer = l, .path = name};
+	*f = (struct layer_file){.database = f, .layer = l, .path = name};
 	below(file)->pMethods = NULL;
 	int rc = l->below->xOpen(l->below, name, below(file), flags, ret_flags);
 	if (!below(file)->pMethods)
@@ -455,7 +455,7 @@ static struct layer *make(sqlite3_vfs *under)
 	l->vfs = *under;
 	l->vfs.pNext = NULL;
 	l->vfs.zName = l->name;
-	l->vfs.szOsFile += (int)sizeof(struct file);
+	l->vfs.szOsFile += (int)sizeof(struct layer_file);
 	l->vfs.xOpen = on_open;
 	sqlite3_vfs_register(&l->vfs, 0);
 	l->next = layers;

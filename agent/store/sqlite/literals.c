@@ -75,7 +75,7 @@ static bool excludes(const struct token *t, bool reads)
 }
 
 /* Where the tokens are. */
-struct place {
+struct token_context {
 	int depth,
 		call;  /* `call`: the depth of the outermost call of a built-in function; 0: none */
 	bool searches; /* after FROM or WHERE, where SQLite looks for indexes */
@@ -93,7 +93,7 @@ static bool calls(const struct token *before)
 		!token_is_any(*before, others));
 }
 
-static void move_on(struct place *at, const struct token *t)
+static void move_on(struct token_context *at, const struct token *t)
 {
 	if (token_is_char(*t, '(')) {
 		at->depth++;
@@ -121,7 +121,7 @@ static bool calculates(struct slice sql, const struct token *t)
 }
 
 /* May an index's expression have this literal? SQLite finds it by the same text only. */
-static bool may_be_indexed(const struct place *at, struct slice sql, size_t behind)
+static bool may_be_indexed(const struct token_context *at, struct slice sql, size_t behind)
 {
 	if (!at->searches)
 		return false;
@@ -137,7 +137,7 @@ uint32_t literals_take(struct slice sql, struct buf *text, struct buf *values)
 	struct token t = token_next(sql, &at);
 	bool reads = token_is_word(t, "SELECT"), takes = !reads;
 	bool distinct = false; /* IS DISTINCT FROM does not end the list of columns */
-	struct place place = {.before = t};
+	struct token_context place = {.before = t};
 	uint32_t n = 0;
 
 	if (sql.n > LITERALS_TEXT_MAX || !token_is_any(t, verbs))

@@ -9,23 +9,23 @@
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-struct scan {
+struct needs_scan {
 	struct slice sql;
 	size_t at;
 	struct token t; /* the current one */
 };
 
-static void advance(struct scan *s)
+static void advance(struct needs_scan *s)
 {
 	s->t = token_next(s->sql, &s->at);
 }
 
-static struct token ahead(const struct scan *s)
+static struct token ahead(const struct needs_scan *s)
 {
 	return token_peek(s->sql, s->at);
 }
 
-static bool take(struct scan *s, const char *word)
+static bool take(struct needs_scan *s, const char *word)
 {
 	bool found = token_is_word(s->t, word);
 
@@ -35,14 +35,14 @@ static bool take(struct scan *s, const char *word)
 }
 
 /* Moves to the first of the words that is yet to come. */
-static bool find(struct scan *s, const char *const *words)
+static bool find(struct needs_scan *s, const char *const *words)
 {
 	while (s->t.kind != TOKEN_END && !token_is_any(s->t, words))
 		advance(s);
 	return s->t.kind != TOKEN_END;
 }
 
-static bool has(struct scan s, const char *const *words)
+static bool has(struct needs_scan s, const char *const *words)
 {
 	return find(&s, words);
 }
@@ -62,7 +62,7 @@ bool needs_select(const char *table)
 }
 
 /* The privileges of all remaining verbs. Verbs are reserved words, except for REPLACE. */
-static uint32_t of_verbs(struct scan s)
+static uint32_t of_verbs(struct needs_scan s)
 {
 	struct token before = {0};
 	uint32_t needs = 0;
@@ -84,7 +84,7 @@ static uint32_t of_verbs(struct scan s)
 }
 
 /* Moves past a list of names in parentheses, if one begins here. */
-static void skip_names(struct scan *s)
+static void skip_names(struct needs_scan *s)
 {
 	if (!token_is_char(s->t, '('))
 		return;
@@ -97,7 +97,7 @@ static void skip_names(struct scan *s)
 }
 
 /* Moves past the verb, its table and the names of the columns to insert. */
-static void skip_target(struct scan *s)
+static void skip_target(struct needs_scan *s)
 {
 	advance(s);
 	if (take(s, "OR"))
@@ -113,7 +113,7 @@ static void skip_target(struct scan *s)
 }
 
 /* Whether the rest of a change has a name that may be a column which it reads. */
-static bool names_column(struct scan s)
+static bool names_column(struct needs_scan s)
 {
 	const char *const *reserved = WORDS(
 		"VALUES", "DEFAULT", "SELECT", "UNION", "ALL", "WHERE", "LIMIT", "SET", "NULL",
@@ -145,7 +145,7 @@ static bool names_column(struct scan s)
 }
 
 /* Whether a table is named from here on: after FROM, or as in `5 IN t`. */
-static bool names_table(struct scan s)
+static bool names_table(struct needs_scan s)
 {
 	for (; s.t.kind != TOKEN_END; advance(&s))
 		if (token_is_word(s.t, "FROM") ||
@@ -154,7 +154,7 @@ static bool names_table(struct scan s)
 	return false;
 }
 
-static uint32_t of_change(struct scan s, bool reads_rows)
+static uint32_t of_change(struct needs_scan s, bool reads_rows)
 {
 	uint32_t needs = of_verbs(s);
 	bool upsert = needs & PRIVILEGE_INSERT && needs & PRIVILEGE_UPDATE;
@@ -167,7 +167,7 @@ static uint32_t of_change(struct scan s, bool reads_rows)
 
 uint32_t needs_of_target(struct slice sql)
 {
-	struct scan s = {.sql = sql};
+	struct needs_scan s = {.sql = sql};
 
 	advance(&s);
 	uint32_t needs = of_verbs(s);
@@ -179,7 +179,7 @@ uint32_t needs_of_target(struct slice sql)
 	return names_table(s) || names_column(s) ? needs | PRIVILEGE_SELECT : needs;
 }
 
-static uint32_t of_create(struct scan s)
+static uint32_t of_create(struct needs_scan s)
 {
 	/* The planner trusts MySQL's definition in such a mark, whatever SQLite's says. */
 	if (slice_has(s.sql, MARK_NOTE) || slice_has(s.sql, MARK_ROUTINE))
@@ -201,7 +201,7 @@ static uint32_t of_create(struct scan s)
 	return PRIVILEGE_CREATE | PRIVILEGE_INSERT | (names_table(s) ? PRIVILEGE_SELECT : 0u);
 }
 
-static uint32_t of_alter(struct scan s)
+static uint32_t of_alter(struct needs_scan s)
 {
 	while (find(&s, WORDS("RENAME")) && take(&s, "RENAME"))
 		if (take(&s, "TO"))
@@ -210,7 +210,7 @@ static uint32_t of_alter(struct scan s)
 	return PRIVILEGE_ALTER;
 }
 
-static uint32_t of_schema(struct scan s)
+static uint32_t of_schema(struct needs_scan s)
 {
 	if (take(&s, "CREATE"))
 		return of_create(s);
@@ -226,7 +226,7 @@ static uint32_t of_schema(struct scan s)
 }
 
 /* These functions read the table that an argument names. */
-static bool searches(struct scan s)
+static bool searches(struct needs_scan s)
 {
 	char name[sizeof SQL_CHECK_TABLE];
 
@@ -240,7 +240,7 @@ static bool searches(struct scan s)
 
 /* SQLite reads $a(…) as one parameter, whatever is in the parentheses, so quotes there would hide
  * words from this scan. */
-static bool has_tcl_parameter(struct scan s)
+static bool has_tcl_parameter(struct needs_scan s)
 {
 	for (; s.t.kind != TOKEN_END; advance(&s))
 		if (token_is_char(s.t, '#') ||
@@ -251,7 +251,7 @@ static bool has_tcl_parameter(struct scan s)
 
 /* my_trigger() runs the writes of a trigger, with any values (interpreter.h), and my_require()
  * reveals the privileges of others. */
-static bool runs_program(struct scan s)
+static bool runs_program(struct needs_scan s)
 {
 	for (; s.t.kind != TOKEN_END; advance(&s))
 		if ((token_is_name(s.t, false, slice_str("my_trigger")) ||
@@ -263,7 +263,7 @@ static bool runs_program(struct scan s)
 
 static uint32_t of_statement(const struct statement *st)
 {
-	struct scan s = {.sql = slice_str(sqlite3_sql(st->stmt))};
+	struct needs_scan s = {.sql = slice_str(sqlite3_sql(st->stmt))};
 
 	do
 		advance(&s);

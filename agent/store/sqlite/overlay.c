@@ -31,14 +31,14 @@ struct overlay {
 	uint8_t *scratch; /* buffer for one page */
 };
 
-struct file {
+struct overlay_file {
 	sqlite3_file base; /* must be first */
 	struct overlay *overlay;
 };
 
 static struct overlay *of(sqlite3_file *f)
 {
-	return ((struct file *)f)->overlay;
+	return ((struct overlay_file *)f)->overlay;
 }
 
 static int on_close(sqlite3_file *f)
@@ -181,7 +181,7 @@ static const sqlite3_io_methods methods = {
 static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags, int *ret_flags)
 {
 	struct overlay *o = (struct overlay *)v;
-	struct file *file = (struct file *)f;
+	struct overlay_file *file = (struct overlay_file *)f;
 
 	if (!name)
 		return o->real->xOpen(o->real, name, f, flags, ret_flags);
@@ -227,8 +227,8 @@ static void make_vfs(struct overlay *o)
 	o->vfs = *o->real;
 	o->vfs.pNext = NULL;
 	o->vfs.zName = o->name;
-	if (o->vfs.szOsFile < (int)sizeof(struct file))
-		o->vfs.szOsFile = (int)sizeof(struct file);
+	if (o->vfs.szOsFile < (int)sizeof(struct overlay_file))
+		o->vfs.szOsFile = (int)sizeof(struct overlay_file);
 	o->vfs.xOpen = on_open;
 	o->vfs.xAccess = on_access;
 	o->vfs.xDelete = on_delete;

@@ -17,10 +17,10 @@
 #define LATELY_FETCHES 4096u
 
 /* SQLite's own data on the page follow it, and then the page's bytes. */
-struct page {
-	sqlite3_pcache_page given;  /* must be first */
-	struct page *chain;	    /* the next with this hash, or the next spare one */
-	struct page *newer, *older; /* among the unpinned; NULL: it is pinned */
+struct cache_page {
+	sqlite3_pcache_page given;	  /* must be first */
+	struct cache_page *chain;	  /* the next with this hash, or the next spare one */
+	struct cache_page *newer, *older; /* among the unpinned; NULL: it is pinned */
 	uint32_t key;
 	uint32_t fetched; /* the cache's count of fetches at that time */
 	bool in_block;	  /* else it has an allocation of its own */
@@ -41,10 +41,10 @@ struct cache {
 	uint32_t key_max;	 /* no page has a higher one */
 	uint32_t second_max;	 /* nor one between this and key_max */
 	uint32_t fetches;
-	struct page **chains;
-	uint32_t chains_n; /* a power of two */
-	struct page ring;  /* of the unpinned: `older` is the newest, `newer` the oldest */
-	struct page *spare;
+	struct cache_page **chains;
+	uint32_t chains_n;	/* a power of two */
+	struct cache_page ring; /* of the unpinned: `older` is the newest, `newer` the oldest */
+	struct cache_page *spare;
 	struct block *blocks;
 };
 
@@ -63,9 +63,9 @@ static size_t whole_bytes(const struct cache *c)
 
 static void add_spare(struct cache *c, void *memory, bool in_block)
 {
-	struct page *p = memory;
+	struct cache_page *p = memory;
 
-	*p = (struct page){
+	*p = (struct cache_page){
 		.given = {.pBuf = (uint8_t *)memory + c->head_bytes, .pExtra = p + 1},
 		.chain = c->spare,
 		.in_block = in_block,
@@ -109,7 +109,7 @@ static bool add_block(struct cache *c)
 	return true;
 }
 
-static struct page *take_spare(struct cache *c)
+static struct cache_page *take_spare(struct cache *c)
 {
 	if (!c->spare && !add_block(c)) {
 		void *memory = sqlite3_malloc64(whole_bytes(c));
@@ -117,19 +117,19 @@ static struct page *take_spare(struct cache *c)
 			return NULL;
 		add_spare(c, memory, false);
 	}
-	struct page *p = c->spare;
+	struct cache_page *p = c->spare;
 	c->spare = p->chain;
 	return p;
 }
 
-static struct page **chain_of(const struct cache *c, uint32_t key)
+static struct cache_page **chain_of(const struct cache *c, uint32_t key)
 {
 	return &c->chains[key & (c->chains_n - 1)];
 }
 
-static void enter(struct cache *c, struct page *p, uint32_t key)
+static void enter(struct cache *c, struct cache_page *p, uint32_t key)
 {
-	struct page **chain = chain_of(c, key);
+	struct cache_page **chain = chain_of(c, key);
 
 	p->key = key;
 	p->chain = *chain;
@@ -142,18 +142,18 @@ static void enter(struct cache *c, struct page *p, uint32_t key)
 	}
 }
 
-static void leave(struct cache *c, const struct page *p)
+static void leave(struct cache *c, const struct cache_page *p)
 {
-	struct page **at = chain_of(c, p->key);
+	struct cache_page **at = chain_of(c, p->key);
 
 	while (*at != p)
 		at = &(*at)->chain;
 	*at = p->chain;
 }
 
-static struct page *find(const struct cache *c, uint32_t key)
+static struct cache_page *find(const struct cache *c, uint32_t key)
 {
-	struct page *p = *chain_of(c, key);
+	struct cache_page *p = *chain_of(c, key);
 
 	while (p && p->key != key)
 		p = p->chain;
@@ -163,16 +163,16 @@ static struct page *find(const struct cache *c, uint32_t key)
 /* Without memory the chains only get longer. */
 static bool grow_chains(struct cache *c)
 {
-	struct page **before = c->chains;
+	struct cache_page **before = c->chains;
 	uint32_t before_n = c->chains_n, n = before_n ? 2 * before_n : CHAINS_LEAST;
-	struct page **chains = sqlite3_malloc64(n * sizeof(struct page *));
+	struct cache_page **chains = sqlite3_malloc64(n * sizeof(struct cache_page *));
 
 	if (!chains)
 		return false;
-	c->chains = memset(chains, 0, n * sizeof(struct page *));
+	c->chains = memset(chains, 0, n * sizeof(struct cache_page *));
 	c->chains_n = n;
 	for (uint32_t i = 0; i < before_n; i++) {
-		for (struct page *p = before[i], *next; p; p = next) {
+		for (struct cache_page *p = before[i], *next; p; p = next) {
 			next = p->chain;
 			enter(c, p, p->key);
 		}
@@ -181,7 +181,7 @@ static bool grow_chains(struct cache *c)
 	return true;
 }
 
-static void pin(struct cache *c, struct page *p)
+static void pin(struct cache *c, struct cache_page *p)
 {
 	if (!p->newer)
 		return;
@@ -191,7 +191,7 @@ static void pin(struct cache *c, struct page *p)
 	c->unpinned--;
 }
 
-static void discard(struct cache *c, struct page *p)
+static void discard(struct cache *c, struct cache_page *p)
 {
 	pin(c, p);
 	leave(c, p);
@@ -219,7 +219,7 @@ static void grow_temporary(struct cache *c)
 }
 
 /* Without `must`, it is better that SQLite first writes out a dirty page, which unpins it. */
-static struct page *add(struct cache *c, uint32_t key, bool must)
+static struct cache_page *add(struct cache *c, uint32_t key, bool must)
 {
 	if (c->temporary)
 		grow_temporary(c);
@@ -228,7 +228,7 @@ static struct page *add(struct cache *c, uint32_t key, bool must)
 	discard_oldest(c, c->max - 1);
 	if (c->used >= c->chains_n)
 		grow_chains(c);
-	struct page *p = take_spare(c);
+	struct cache_page *p = take_spare(c);
 	if (!p)
 		return NULL;
 	enter(c, p, key);
@@ -241,7 +241,7 @@ static struct page *add(struct cache *c, uint32_t key, bool must)
 static sqlite3_pcache_page *on_fetch(sqlite3_pcache *cache, unsigned key, int create)
 {
 	struct cache *c = (struct cache *)cache;
-	struct page *p = find(c, key);
+	struct cache_page *p = find(c, key);
 
 	if (!p)
 		return create ? (sqlite3_pcache_page *)add(c, key, create > 1) : NULL;
@@ -256,7 +256,7 @@ static sqlite3_pcache_page *on_fetch(sqlite3_pcache *cache, unsigned key, int cr
 static void on_unpin(sqlite3_pcache *cache, sqlite3_pcache_page *page, int gone)
 {
 	struct cache *c = (struct cache *)cache;
-	struct page *p = (struct page *)page;
+	struct cache_page *p = (struct cache_page *)page;
 
 	if (gone || (c->purgeable && c->used > c->max)) {
 		discard(c, p);
@@ -271,7 +271,7 @@ static void on_unpin(sqlite3_pcache *cache, sqlite3_pcache_page *page, int gone)
 static void on_rekey(sqlite3_pcache *cache, sqlite3_pcache_page *page, unsigned from, unsigned to)
 {
 	struct cache *c = (struct cache *)cache;
-	struct page *p = (struct page *)page, *other = find(c, to);
+	struct cache_page *p = (struct cache_page *)page, *other = find(c, to);
 
 	if (other && other != p)
 		discard(c, other);
@@ -292,7 +292,7 @@ static void on_truncate(sqlite3_pcache *cache, unsigned first)
 		return;
 	uint32_t more = c->key_max - first < c->chains_n ? c->key_max - first : c->chains_n - 1;
 	for (uint32_t i = 0; i <= more && c->used > 0; i++) {
-		for (struct page *p = *chain_of(c, first + i), *next; p; p = next) {
+		for (struct cache_page *p = *chain_of(c, first + i), *next; p; p = next) {
 			next = p->chain;
 			if (p->key >= first)
 				discard(c, p);
@@ -332,8 +332,8 @@ size_t pages_pinned(sqlite3 *db)
 /* Frees the spare pages that are in no block. */
 static void free_spare(struct cache *c)
 {
-	for (struct page **at = &c->spare; *at;) {
-		struct page *p = *at;
+	for (struct cache_page **at = &c->spare; *at;) {
+		struct cache_page *p = *at;
 		if (p->in_block) {
 			at = &p->chain;
 			continue;
@@ -367,7 +367,7 @@ static void on_destroy(sqlite3_pcache *cache)
 static sqlite3_pcache *on_create(int page_bytes, int extra_bytes, int purgeable)
 {
 	struct cache *c = sqlite3_malloc64(sizeof *c);
-	size_t head_bytes = sizeof(struct page) + (size_t)extra_bytes;
+	size_t head_bytes = sizeof(struct cache_page) + (size_t)extra_bytes;
 
 	if (!c)
 		return NULL;

@@ -31,7 +31,7 @@
 #define LOCK_RESET_COUNT (SQLITE_SHM_NLOCK - LOCK_RESET_FIRST)
 
 /* A file's original methods, and ours. */
-struct table {
+struct vfs_methods {
 	sqlite3_io_methods here; /* must be first, since files point to it */
 	const sqlite3_io_methods *before;
 	bool may_lose_writes;
@@ -44,7 +44,7 @@ static store_vfs_full *_Atomic is_full;
 static const struct store_vfs_faults *faults;
 static _Thread_local uint64_t unsynced_bytes; /* written by this thread since its last sync */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct table tables[TABLES_MAX];
+static struct vfs_methods tables[TABLES_MAX];
 static unsigned tables_n;
 static _Thread_local struct pacing {
 	size_t every_bytes, unsynced_bytes;
@@ -54,9 +54,9 @@ static _Thread_local struct pacing {
 /* The file whose checkpoint lock SQLite itself holds. It keeps the lock only within one call. */
 static _Thread_local const sqlite3_file *checkpointing;
 
-static const struct table *table_of(const sqlite3_file *f)
+static const struct vfs_methods *table_of(const sqlite3_file *f)
 {
-	return (const struct table *)(const void *)f->pMethods;
+	return (const struct vfs_methods *)(const void *)f->pMethods;
 }
 
 static const sqlite3_io_methods *before(const sqlite3_file *f)
@@ -214,7 +214,7 @@ static int on_shm_lock(sqlite3_file *f, int first, int count, int flags)
 /* Returns our method table for one of the system's; NULL: there are too many kinds. */
 static const sqlite3_io_methods *table_for(const sqlite3_io_methods *methods, bool may_lose_writes)
 {
-	struct table *t = NULL;
+	struct vfs_methods *t = NULL;
 
 	pthread_mutex_lock(&lock);
 	for (unsigned i = 0; i < tables_n && !t; i++)

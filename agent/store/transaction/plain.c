@@ -9,7 +9,7 @@
 #define PATIENT_MS 1000
 
 /* What has happened to the tables of a query. */
-struct survey {
+struct table_survey {
 	struct transaction *t;
 	uint64_t snapshot, tables;
 	bool own, others; /* its transaction, or another that is live, has written some */
@@ -27,7 +27,7 @@ bool plain_has_written(const struct transaction *t, uint64_t table)
 	return l->everything == &t->owner || (k && k->written);
 }
 
-static bool is_redefined(const struct survey *s, uint64_t table)
+static bool is_redefined(const struct table_survey *s, uint64_t table)
 {
 	const struct namespace *ns = s->t->ns;
 	enum history_verdict verdict =
@@ -39,7 +39,7 @@ static bool is_redefined(const struct survey *s, uint64_t table)
 
 static int survey(void *ctx, const struct footprint *f, struct rd params, struct err *e)
 {
-	struct survey *s = ctx;
+	struct table_survey *s = ctx;
 	const struct transactions *x = &s->t->ns->transactions;
 
 	(void)params;
@@ -58,7 +58,7 @@ static int survey(void *ctx, const struct footprint *f, struct rd params, struct
 }
 
 /* For a query that was planned with the snapshot's definitions, and may not fit the newest. */
-static void survey_outdated(struct survey *s, const struct sql_request *q)
+static void survey_outdated(struct table_survey *s, const struct sql_request *q)
 {
 	struct err ignored;
 
@@ -72,7 +72,7 @@ static void survey_outdated(struct survey *s, const struct sql_request *q)
 /* Counts the rows that the snapshot would show as the writer does. */
 static bool count_same(void *ctx, uint64_t table, uint64_t row)
 {
-	struct survey *s = ctx;
+	struct table_survey *s = ctx;
 	const struct transactions *x = &s->t->ns->transactions;
 	const struct lock *own = locks_find(&x->locks, row, &s->t->owner);
 
@@ -83,7 +83,7 @@ static bool count_same(void *ctx, uint64_t table, uint64_t row)
 
 static int check_rows(void *ctx, const struct footprint *f, struct rd params, struct err *e)
 {
-	struct survey *s = ctx;
+	struct table_survey *s = ctx;
 
 	if (f->tables.n == 0)
 		return 0;
@@ -94,7 +94,7 @@ static int check_rows(void *ctx, const struct footprint *f, struct rd params, st
 }
 
 /* Returns ERR_TIMEOUT if it needs the snapshot after all, or is too slow for the store's thread. */
-static int run_here(struct survey *s, struct store_request *r, struct err *e)
+static int run_here(struct table_survey *s, struct store_request *r, struct err *e)
 {
 	struct transaction *t = s->t;
 	struct namespace *ns = t->ns;
@@ -126,7 +126,7 @@ static int run_here(struct survey *s, struct store_request *r, struct err *e)
 }
 
 /* Tells the client's node to read its snapshot, which has the rows of this many records. */
-static int send_back(const struct survey *s, uint64_t records, struct store_request *r,
+static int send_back(const struct table_survey *s, uint64_t records, struct store_request *r,
 		     struct err *e)
 {
 	r->status = 0;
@@ -152,7 +152,7 @@ int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, s
 	if (code)
 		return code;
 	isolation_context_get(r->sql, &context);
-	struct survey s = {.t = t, .snapshot = context.snapshot, .points = true};
+	struct table_survey s = {.t = t, .snapshot = context.snapshot, .points = true};
 	r->status = planned_check(r->sql, ns->defined, &r->err);
 	if (r->status && !latest) {
 		survey_outdated(&s, r->sql);

@@ -133,7 +133,7 @@ int regenerate_run(struct run *run, bool *ret_fresh)
 
 /* --- what a statement reads --- */
 
-struct reading {
+struct regenerate_scan {
 	struct run *run;
 	uint64_t cursors[CURSORS_MAX]; /* their tables, if these have hidden rows */
 	int ignored_until;	       /* an address */
@@ -155,12 +155,12 @@ static uint64_t hidden_table_at(const struct run *run, int64_t root)
 	return 0;
 }
 
-static int begin_program(struct reading *r, const char *comment, struct err *e)
+static int begin_program(struct regenerate_scan *r, const char *comment, struct err *e)
 {
 	struct connection *c = r->run->c;
 	char *table = NULL;
 
-	*r = (struct reading){.run = r->run};
+	*r = (struct regenerate_scan){.run = r->run};
 	if (strlen(comment) <= strlen(TRIGGER_COMMENT))
 		return 0;
 	int code = own_sql_string(
@@ -182,7 +182,7 @@ static bool is_any(const char *opcode, const char *const *names)
 	return *names;
 }
 
-static uint64_t loaded_table(const struct reading *r, const struct instruction *in)
+static uint64_t loaded_table(const struct regenerate_scan *r, const struct instruction *in)
 {
 	if (strcmp(in->opcode, "Param") == 0 && in->p1 == r->new_rowid)
 		return r->trigger_table;
@@ -199,7 +199,7 @@ static int visit(void *reading, const struct instruction *in, struct err *e)
 	static const char *const reads[] = {"Rewind", "Last",	  "Count",    "SeekGE",
 					    "SeekGT", "SeekLE",	  "SeekLT",   "SeekRowid",
 					    "Found",  "NotFound", "IfNoHope", NULL};
-	struct reading *r = reading;
+	struct regenerate_scan *r = reading;
 	uint64_t loaded = r->loaded;
 
 	if (in->address == 0)
@@ -225,7 +225,7 @@ static int visit(void *reading, const struct instruction *in, struct err *e)
 
 int regenerate_admit(struct run *run, const struct statement *st, struct err *e)
 {
-	struct reading r = {.run = run};
+	struct regenerate_scan r = {.run = run};
 
 	if (!run->regenerate->hides)
 		return 0;

@@ -25,7 +25,7 @@ static struct slice keep(struct ast_memory *m, struct slice text)
 }
 
 /* The rows of one table, view or trigger. */
-struct part {
+struct catalog_object {
 	struct slice kind;
 	struct catalog_table t;
 	struct rd rows;
@@ -79,7 +79,7 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory for the table definitions");
 }
 
-static int add_trigger(struct catalog *c, const struct part *p, struct err *e)
+static int add_trigger(struct catalog *c, const struct catalog_object *p, struct err *e)
 {
 	struct attributes a;
 
@@ -90,7 +90,7 @@ static int add_trigger(struct catalog *c, const struct part *p, struct err *e)
 	return 0;
 }
 
-static int add_index(struct catalog *c, const struct part *p, struct err *e)
+static int add_index(struct catalog *c, const struct catalog_object *p, struct err *e)
 {
 	if (!ARRAY_GROW(c->indexes, c->indexes_n))
 		return no_memory(e);
@@ -109,7 +109,7 @@ static int add_routine(struct catalog *c, struct definition *d, const struct cat
 	return 0;
 }
 
-static int add(struct catalog *c, const struct part *p, struct err *e)
+static int add(struct catalog *c, const struct catalog_object *p, struct err *e)
 {
 	struct catalog_table t = p->t;
 	struct slice name = t.table.name;
@@ -151,7 +151,7 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 /* The rows come sorted by table. */
 static int take_rows(struct catalog *c, struct rd values, uint64_t rows_n, struct err *e)
 {
-	struct part p = {.names = malloc(COLUMNS_MAX * sizeof *p.names)};
+	struct catalog_object p = {.names = malloc(COLUMNS_MAX * sizeof *p.names)};
 	int rc = p.names ? 0 : no_memory(e);
 
 	for (uint64_t i = 0; i <= rows_n && !rc; i++) {

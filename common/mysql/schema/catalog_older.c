@@ -10,14 +10,14 @@
 #define CHECKS_MAX 64
 
 /* One row of CATALOG_SQL behind its kind, name and text. */
-struct row {
+struct catalog_older_row {
 	int64_t part; /* 0: a column, 1: of a key, 2: of a foreign key */
 	struct value v[CATALOG_COLUMNS - 3];
 };
 
-static struct row read_row(struct rd *rows)
+static struct catalog_older_row read_row(struct rd *rows)
 {
-	struct row r = {0};
+	struct catalog_older_row r = {0};
 
 	value_get(rows);
 	value_get(rows);
@@ -127,7 +127,7 @@ static int define(struct slice name, struct slice type, const char *type_word, s
 }
 
 /* v: name, type, hidden, NOT NULL, default, place in the primary key, AUTOINCREMENT */
-static int read_column(const struct row *r, const struct catalog_table *t,
+static int read_column(const struct catalog_older_row *r, const struct catalog_table *t,
 		       struct ast_memory *memory, struct my_column *ret_column)
 {
 	struct slice name = r->v[0].s, none = {0};
@@ -202,7 +202,7 @@ static void add_primary(struct my_table *t, struct rd rows, uint32_t n, struct m
 	for (uint32_t place = 1; place <= t->columns_n && key->parts_n == place - 1; place++) {
 		struct rd again = rows;
 		for (uint32_t i = 0; i < n; i++) {
-			struct row r = read_row(&again);
+			struct catalog_older_row r = read_row(&again);
 			if (r.part == 0 && r.v[5].i == place)
 				add_part(key, my_table_column(t, r.v[0].s));
 		}
@@ -210,13 +210,13 @@ static void add_primary(struct my_table *t, struct rd rows, uint32_t n, struct m
 	t->keys_n += key->parts_n > 0;
 }
 
-static bool is_primary(const struct row *r)
+static bool is_primary(const struct catalog_older_row *r)
 {
 	return r->part == 1 && slice_eq(r->v[3].s, slice_str("pk"));
 }
 
 /* v: column, descending, unique, origin, name, place, partial */
-static void add_key(struct my_table *t, const struct row *r, struct my_part *parts,
+static void add_key(struct my_table *t, const struct catalog_older_row *r, struct my_part *parts,
 		    struct ast_memory *memory)
 {
 	struct my_key *key = &t->keys[t->keys_n];
@@ -242,7 +242,7 @@ static enum my_action action_of(struct slice text)
 }
 
 /* v: column, the other table, its column or NULL, ON DELETE, ON UPDATE, place */
-static void add_foreign(struct my_table *t, const struct row *r, uint32_t *columns,
+static void add_foreign(struct my_table *t, const struct catalog_older_row *r, uint32_t *columns,
 			struct slice *to, struct ast_memory *memory)
 {
 	struct my_foreign *f = &t->foreigns[t->foreigns_n];
@@ -381,7 +381,7 @@ static int read_columns(struct catalog_table *c, struct rd rows, uint32_t n,
 	int64_t about = 0;
 
 	for (uint32_t i = 0; i < n; i++) {
-		struct row r = read_row(&rows);
+		struct catalog_older_row r = read_row(&rows);
 		indexed |= is_primary(&r);
 		if (r.part != 0 || r.v[0].type != VALUE_TEXT)
 			continue;
@@ -426,7 +426,7 @@ int catalog_older(struct catalog_table *c, struct rd rows, uint32_t n, struct as
 		t->columns[t->keys[0].parts[0].column].flags |= MY_AUTO_INCREMENT;
 	parts += n;
 	for (uint32_t i = 0; i < n; i++) {
-		struct row r = read_row(&rows);
+		struct catalog_older_row r = read_row(&rows);
 		if (r.part == 1 && !is_primary(&r))
 			add_key(t, &r, parts++, memory);
 		else if (r.part == 2)

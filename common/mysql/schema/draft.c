@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-void *draft_memory(struct draft *d, size_t size_bytes)
+void *draft_memory(struct table_draft *d, size_t size_bytes)
 {
 	void *p = d->rc ? NULL : ast_allocate(d->memory, size_bytes);
 
@@ -15,7 +15,7 @@ void *draft_memory(struct draft *d, size_t size_bytes)
 	return p;
 }
 
-struct slice draft_keep(struct draft *d, struct slice text)
+struct slice draft_keep(struct table_draft *d, struct slice text)
 {
 	uint8_t *copy = draft_memory(d, text.n + 1);
 
@@ -25,7 +25,8 @@ struct slice draft_keep(struct draft *d, struct slice text)
 }
 
 /* Makes room for one more item. */
-static void *grown(struct draft *d, void *items, uint32_t n, uint32_t *room, size_t size_bytes)
+static void *grown(struct table_draft *d, void *items, uint32_t n, uint32_t *room,
+		   size_t size_bytes)
 {
 	if (d->rc || n < *room)
 		return items;
@@ -41,7 +42,7 @@ static void *grown(struct draft *d, void *items, uint32_t n, uint32_t *room, siz
 	return p;
 }
 
-uint32_t draft_column(const struct draft *d, struct slice name)
+uint32_t draft_column(const struct table_draft *d, struct slice name)
 {
 	uint32_t alike = NO_COLUMN; /* SQLite's tables may have both ä and Ä */
 
@@ -54,14 +55,14 @@ uint32_t draft_column(const struct draft *d, struct slice name)
 	return alike;
 }
 
-struct slice draft_renamed(const struct draft *d, struct slice name)
+struct slice draft_renamed(const struct table_draft *d, struct slice name)
 {
 	uint32_t i = d->renamed ? my_table_column(d->renamed, name) : draft_column(d, name);
 
 	return i == NO_COLUMN ? name : d->t.columns[i].name;
 }
 
-void draft_check_name(struct draft *d, struct slice name)
+void draft_check_name(struct table_draft *d, struct slice name)
 {
 	size_t chars = 0;
 
@@ -72,21 +73,21 @@ void draft_check_name(struct draft *d, struct slice name)
 		draft_refuse(d, 1059, "42000", "Identifier name '%.*s' is too long", SLICE(name));
 }
 
-void draft_check_column_name(struct draft *d, struct slice name)
+void draft_check_column_name(struct table_draft *d, struct slice name)
 {
 	draft_check_name(d, name);
 	if (name.n == 0 || name.p[name.n - 1] == ' ')
 		draft_refuse(d, 1166, "42000", "Incorrect column name '%.*s'", SLICE(name));
 }
 
-void draft_check_key_name(struct draft *d, struct slice name)
+void draft_check_key_name(struct table_draft *d, struct slice name)
 {
 	draft_check_name(d, name);
 	if (name.n == 0 || name.p[name.n - 1] == ' ' || my_name_eq(name, slice_str("PRIMARY")))
 		draft_refuse(d, 1280, "42000", "Incorrect index name '%.*s'", SLICE(name));
 }
 
-static void *copied(struct draft *d, const void *items, uint32_t n, size_t size_bytes)
+static void *copied(struct table_draft *d, const void *items, uint32_t n, size_t size_bytes)
 {
 	void *p = draft_memory(d, (n + 1) * size_bytes);
 
@@ -95,7 +96,7 @@ static void *copied(struct draft *d, const void *items, uint32_t n, size_t size_
 	return p;
 }
 
-void draft_copy(struct draft *d, const struct my_table *old)
+void draft_copy(struct table_draft *d, const struct my_table *old)
 {
 	d->t = *old;
 	d->old = old;
@@ -120,7 +121,7 @@ void draft_copy(struct draft *d, const struct my_table *old)
 	d->checks_room = old->checks_n;
 }
 
-struct my_column *draft_add_column(struct draft *d, uint32_t at)
+struct my_column *draft_add_column(struct table_draft *d, uint32_t at)
 {
 	if (d->order_n >= TABLE_COLUMNS_MAX || d->t.columns_n >= 2 * TABLE_COLUMNS_MAX)
 		draft_refuse(d, 1117, "HY000", "Too many columns");
@@ -135,7 +136,7 @@ struct my_column *draft_add_column(struct draft *d, uint32_t at)
 	return &d->t.columns[d->t.columns_n++];
 }
 
-struct my_key *draft_add_key(struct draft *d)
+struct my_key *draft_add_key(struct table_draft *d)
 {
 	if (d->t.keys_n >= TABLE_KEYS_MAX)
 		draft_refuse(d, 1069, "42000", "Too many keys specified; max %u keys allowed",
@@ -147,7 +148,7 @@ struct my_key *draft_add_key(struct draft *d)
 	return &d->t.keys[d->t.keys_n++];
 }
 
-struct my_foreign *draft_add_foreign(struct draft *d)
+struct my_foreign *draft_add_foreign(struct table_draft *d)
 {
 	if (d->t.foreigns_n >= TABLE_KEYS_MAX)
 		draft_refuse(d, 1069, "42000", "Too many keys specified; max %u keys allowed",
@@ -160,7 +161,7 @@ struct my_foreign *draft_add_foreign(struct draft *d)
 	return &d->t.foreigns[d->t.foreigns_n++];
 }
 
-struct my_check *draft_add_check(struct draft *d)
+struct my_check *draft_add_check(struct table_draft *d)
 {
 	if (d->t.checks_n >= TABLE_CHECKS_MAX)
 		draft_refuse(d, 4025, "HY000", "Too many CHECK constraints; the limit is %u",
@@ -172,12 +173,12 @@ struct my_check *draft_add_check(struct draft *d)
 	return &d->t.checks[d->t.checks_n++];
 }
 
-struct slice draft_text(const struct draft *d, const struct ast *x)
+struct slice draft_text(const struct table_draft *d, const struct ast *x)
 {
 	return slice_of(d->sql.p + x->at, x->n);
 }
 
-int draft_finish(struct draft *d, struct my_table *ret_table, uint32_t **ret_from)
+int draft_finish(struct table_draft *d, struct my_table *ret_table, uint32_t **ret_from)
 {
 	uint32_t n = d->order_n;
 	struct my_column *columns = draft_memory(d, (n + 1) * sizeof *columns);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* The collation of texts; COLLATE stands behind the type, where the type's reader does not look. */
-static void read_type(struct draft *d, const struct ast *def, struct my_column *c)
+static void read_type(struct table_draft *d, const struct ast *def, struct my_column *c)
 {
 	const struct ast *type = ast_find(def, AST_TYPE), *o;
 	const struct my_collation *own = NULL;
@@ -39,7 +39,7 @@ static void read_type(struct draft *d, const struct ast *def, struct my_column *
 }
 
 /* Of an ENUM or SET. Thousands of members are not compared: it would take too long. */
-static void check_members(struct draft *d, const struct my_column *c)
+static void check_members(struct table_draft *d, const struct my_column *c)
 {
 	const struct my_collation *by = collation_of(c->type.collation);
 	const struct slice *v = c->type.values;
@@ -54,7 +54,7 @@ static void check_members(struct draft *d, const struct my_column *c)
 }
 
 /* SRID NULL is drover's own, for a validated column that takes any SRID. */
-static void read_srid(struct draft *d, const struct ast *value, struct my_column *c)
+static void read_srid(struct table_draft *d, const struct ast *value, struct my_column *c)
 {
 	bool given = value->kind == AST_INTEGER;
 	uint64_t srid = given ? (uint64_t)number_read_int(value->text) : 0;
@@ -69,7 +69,7 @@ static void read_srid(struct draft *d, const struct ast *value, struct my_column
 	c->type.srid = (uint32_t)srid;
 }
 
-static void read_option(struct draft *d, const struct ast *o, struct my_column *c)
+static void read_option(struct table_draft *d, const struct ast *o, struct my_column *c)
 {
 	switch (o->word) {
 	case W_NULL:
@@ -104,7 +104,7 @@ static void read_option(struct draft *d, const struct ast *o, struct my_column *
 	}
 }
 
-void draft_check_column(struct draft *d, const struct my_column *c)
+void draft_check_column(struct table_draft *d, const struct my_column *c)
 {
 	bool has_value = c->flags & MY_HAS_DEFAULT;
 
@@ -125,7 +125,8 @@ void draft_check_column(struct draft *d, const struct my_column *c)
 			     SLICE(c->name));
 }
 
-bool draft_is_own_check(const struct draft *d, const struct ast *def, const struct ast *option)
+bool draft_is_own_check(const struct table_draft *d, const struct ast *def,
+			const struct ast *option)
 {
 	/* A table with SQLite's rules cannot get other checks than those of a new column. */
 	bool nameless = !option->text.n || (d->old_n && d->old->columns[0].flags & MY_FREE);
@@ -134,7 +135,7 @@ bool draft_is_own_check(const struct draft *d, const struct ast *def, const stru
 	       !(option->flags & AST_F_NOT_ENFORCED);
 }
 
-void draft_read_column(struct draft *d, const struct ast *def, struct my_column *ret)
+void draft_read_column(struct table_draft *d, const struct ast *def, struct my_column *ret)
 {
 	const struct ast zero = {.kind = AST_INTEGER, .text = slice_str("0")};
 	struct my_column c = {.name = def->text};

@@ -9,7 +9,7 @@
 #define EXPRESSION_BYTES_MAX (1u << 20)
 
 struct printing {
-	struct draft *d;
+	struct table_draft *d;
 	struct buf *b;
 	bool mysql;    /* every operator is in parentheses */
 	bool rewrites; /* and has the name that MySQL shows, which MariaDB may not know */
@@ -449,7 +449,7 @@ static void print(struct printing *p, const struct ast *x, enum level least)
 	put(p, enclosed ? ")" : "");
 }
 
-struct slice draft_expression(struct draft *d, const struct ast *x, const char *clause,
+struct slice draft_expression(struct table_draft *d, const struct ast *x, const char *clause,
 			      struct slice of, bool enclosed)
 {
 	struct slice text = slice_str("");
@@ -479,14 +479,14 @@ struct slice draft_expression(struct draft *d, const struct ast *x, const char *
 bool draft_show_expression(const struct ast *x, unsigned form, struct buf *b)
 {
 	struct err ignored;
-	struct draft d = {.e = &ignored, .stored = true};
+	struct table_draft d = {.e = &ignored, .stored = true};
 	struct printing p = {.d = &d, .b = b, .mysql = true, .rewrites = !(form & MY_FORM_DUMP)};
 
 	print(&p, x, OR);
 	return !p.refused && !d.rc;
 }
 
-void draft_check_columns(struct draft *d, const struct ast *x, const char *clause)
+void draft_check_columns(struct table_draft *d, const struct ast *x, const char *clause)
 {
 	if (x->kind == AST_COLUMN && draft_column(d, x->text) == NO_COLUMN)
 		draft_refuse(d, 1054, "42S22", "Unknown column '%.*s' in '%s'", SLICE(x->text),

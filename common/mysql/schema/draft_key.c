@@ -4,7 +4,7 @@
 
 #define KEY_BYTES_MAX 3072
 
-static uint32_t key_column(struct draft *d, struct slice name)
+static uint32_t key_column(struct table_draft *d, struct slice name)
 {
 	uint32_t column = draft_column(d, name);
 
@@ -25,7 +25,7 @@ static uint64_t key_bytes(struct my_type t)
 }
 
 /* Only texts have prefixes; long ones without get one, or are hashed, as in MariaDB. */
-static void check_length(struct draft *d, struct my_key *key, struct my_part *part)
+static void check_length(struct table_draft *d, struct my_key *key, struct my_part *part)
 {
 	const struct my_column *column = &d->t.columns[part->column];
 	struct my_type t = column->type;
@@ -63,7 +63,7 @@ static void check_length(struct draft *d, struct my_key *key, struct my_part *pa
 		part->length = KEY_BYTES_MAX / (c ? c->bytes_max : 1);
 }
 
-void draft_fit_part(struct draft *d, struct my_key *key, struct my_part *part)
+void draft_fit_part(struct table_draft *d, struct my_key *key, struct my_part *part)
 {
 	struct my_type t = d->t.columns[part->column].type;
 	bool text = my_type_text(t) || my_type_binary(t);
@@ -75,7 +75,8 @@ void draft_fit_part(struct draft *d, struct my_key *key, struct my_part *part)
 	check_length(d, key, part);
 }
 
-static void read_part(struct draft *d, const struct ast *x, struct my_key *key, struct my_part *ret)
+static void read_part(struct table_draft *d, const struct ast *x, struct my_key *key,
+		      struct my_part *ret)
 {
 	const struct ast *column = x->first;
 	bool negative;
@@ -105,7 +106,7 @@ static void read_part(struct draft *d, const struct ast *x, struct my_key *key, 
 	}
 }
 
-static void read_key_option(struct draft *d, const struct ast *o, struct my_key *key)
+static void read_key_option(struct table_draft *d, const struct ast *o, struct my_key *key)
 {
 	switch (o->word) {
 	case W_USING:
@@ -129,7 +130,7 @@ static void read_key_option(struct draft *d, const struct ast *o, struct my_key 
 	}
 }
 
-void draft_read_key(struct draft *d, const struct ast *x)
+void draft_read_key(struct table_draft *d, const struct ast *x)
 {
 	struct my_key *key = draft_add_key(d);
 	uint32_t parts_n = 0;
@@ -159,7 +160,8 @@ void draft_read_key(struct draft *d, const struct ast *x)
 	}
 }
 
-static struct my_key *one_column_key(struct draft *d, enum my_key_kind kind, struct slice column)
+static struct my_key *one_column_key(struct table_draft *d, enum my_key_kind kind,
+				     struct slice column)
 {
 	struct my_key *key = draft_add_key(d);
 	struct my_part *part = draft_memory(d, sizeof *part);
@@ -182,7 +184,7 @@ static enum my_action action_of(enum word word)
 				   : MY_RESTRICT;
 }
 
-static void read_references(struct draft *d, const struct ast *x, struct my_foreign *f)
+static void read_references(struct table_draft *d, const struct ast *x, struct my_foreign *f)
 {
 	const struct ast *table = ast_find(x, AST_TABLE), *names = ast_find(x, AST_NAMES);
 	const struct ast *database = ast_find(table, AST_QUALIFIER);
@@ -224,7 +226,7 @@ static bool has_key_for(const struct my_table *t, const struct my_foreign *f)
 }
 
 /* The key that a foreign key needs; my_table_finish drops it if another one serves. */
-static void add_key_for(struct draft *d, const struct my_foreign *f)
+static void add_key_for(struct table_draft *d, const struct my_foreign *f)
 {
 	struct my_key *key = d->stored && has_key_for(&d->t, f) ? NULL : draft_add_key(d);
 
@@ -241,7 +243,7 @@ static void add_key_for(struct draft *d, const struct my_foreign *f)
 	}
 }
 
-void draft_read_foreign(struct draft *d, const struct ast *x)
+void draft_read_foreign(struct table_draft *d, const struct ast *x)
 {
 	struct my_foreign *f = draft_add_foreign(d);
 	const struct ast *names = ast_find(x, AST_NAMES);
@@ -276,7 +278,7 @@ static bool names_only(const struct ast *x, struct slice column)
 }
 
 /* Columns may be named in expressions before they are defined. */
-static void check_names(struct draft *d, const struct ast *o)
+static void check_names(struct table_draft *d, const struct ast *o)
 {
 	if (o->kind == AST_GENERATED)
 		draft_check_columns(d, o->first, "GENERATED ALWAYS AS");
@@ -286,7 +288,7 @@ static void check_names(struct draft *d, const struct ast *o)
 		draft_check_columns(d, o->first, "DEFAULT");
 }
 
-void draft_read_column_keys(struct draft *d, const struct ast *def)
+void draft_read_column_keys(struct table_draft *d, const struct ast *def)
 {
 	if (ast_find(def, AST_TYPE)->word == W_SERIAL)
 		one_column_key(d, MY_UNIQUE, def->text);
@@ -316,7 +318,7 @@ void draft_read_column_keys(struct draft *d, const struct ast *def)
 	}
 }
 
-void draft_read_check(struct draft *d, const struct ast *x)
+void draft_read_check(struct table_draft *d, const struct ast *x)
 {
 	struct my_check *check = draft_add_check(d);
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* A character set and a collation may both be given, in any order, and must agree. */
-static void agree(struct draft *d, const struct my_collation *c)
+static void agree(struct table_draft *d, const struct my_collation *c)
 {
 	const struct my_collation *before = d->charset_given ? collation_of(d->t.collation) : NULL;
 
@@ -16,7 +16,7 @@ static void agree(struct draft *d, const struct my_collation *c)
 			     c->name, before->charset);
 }
 
-static void read_charset(struct draft *d, const struct ast *o)
+static void read_charset(struct table_draft *d, const struct ast *o)
 {
 	struct slice name = o->first->text;
 	const struct my_collation *c = collation_of_charset(name, false);
@@ -33,7 +33,7 @@ static void read_charset(struct draft *d, const struct ast *o)
 	d->charset_given = true;
 }
 
-static void read_collation(struct draft *d, const struct ast *o)
+static void read_collation(struct table_draft *d, const struct ast *o)
 {
 	const struct my_collation *c = collation_named(o->first->text);
 
@@ -77,7 +77,7 @@ static const uint16_t engine_options[] = {W_COMPRESSION,
 					  W_ENCRYPTION_KEY_ID,
 					  0};
 
-static void keep_option(struct draft *d, const struct ast *o, const uint16_t *shown,
+static void keep_option(struct table_draft *d, const struct ast *o, const uint16_t *shown,
 			struct slice *options)
 {
 	struct slice value = o->first->text;
@@ -109,7 +109,7 @@ static void keep_option(struct draft *d, const struct ast *o, const uint16_t *sh
 }
 
 /* The engine's usual spelling; drover keeps all tables alike, whatever they ask for. */
-static void read_engine(struct draft *d, const struct ast *o)
+static void read_engine(struct table_draft *d, const struct ast *o)
 {
 	static const char *const engines[] = {"InnoDB",	 "MyISAM", "MEMORY",	"Aria",
 					      "ARCHIVE", "CSV",	   "BLACKHOLE", "MRG_MyISAM",
@@ -127,7 +127,7 @@ static void read_engine(struct draft *d, const struct ast *o)
 	draft_refuse(d, 1286, "42000", "Unknown storage engine '%.*s'", SLICE(name));
 }
 
-void draft_read_option(struct draft *d, const struct ast *o)
+void draft_read_option(struct table_draft *d, const struct ast *o)
 {
 	bool negative;
 

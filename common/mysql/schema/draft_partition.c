@@ -16,7 +16,7 @@ static bool is_value(const struct ast *x)
 	return x->kind != AST_OPTION && x->kind != AST_PARTITIONED && x->kind != AST_SHARE;
 }
 
-static void put_values(struct draft *d, const struct ast *list, struct buf *b)
+static void put_values(struct table_draft *d, const struct ast *list, struct buf *b)
 {
 	bool names = list->word == W_KEY || list->flags & AST_F_COLUMNS;
 	const char *between = "";
@@ -36,10 +36,10 @@ static void put_values(struct draft *d, const struct ast *list, struct buf *b)
 	buf_put_text(b, ")");
 }
 
-static void put_partitions(struct draft *d, const struct ast *parent, const char *before,
+static void put_partitions(struct table_draft *d, const struct ast *parent, const char *before,
 			   struct buf *b);
 
-static void put_partition(struct draft *d, const struct ast *x, const struct ast *parent,
+static void put_partition(struct table_draft *d, const struct ast *x, const struct ast *parent,
 			  struct buf *b)
 {
 	const struct ast *less = ast_find(x, AST_LESS_THAN), *in = ast_find(x, AST_IN_VALUES);
@@ -67,7 +67,7 @@ static void put_partition(struct draft *d, const struct ast *x, const struct ast
 	put_partitions(d, x, "\n (", b);
 }
 
-static void put_partitions(struct draft *d, const struct ast *parent, const char *before,
+static void put_partitions(struct table_draft *d, const struct ast *parent, const char *before,
 			   struct buf *b)
 {
 	for (const struct ast *x = ast_find(parent, AST_SHARE); x; x = x->next) {
@@ -78,7 +78,7 @@ static void put_partitions(struct draft *d, const struct ast *parent, const char
 	}
 }
 
-static void put_method(struct draft *d, const struct ast *x, const char *word, struct buf *b)
+static void put_method(struct table_draft *d, const struct ast *x, const char *word, struct buf *b)
 {
 	const struct ast *amount = ast_option(x, W_PARTITIONS);
 
@@ -90,7 +90,7 @@ static void put_method(struct draft *d, const struct ast *x, const char *word, s
 }
 
 /* Do its columns exist, and does every unique key have them? */
-static bool fits(const struct draft *d, const struct ast *x)
+static bool fits(const struct table_draft *d, const struct ast *x)
 {
 	uint32_t column = x->kind == AST_COLUMN ? draft_column(d, x->text) : 0;
 	bool ok = column != NO_COLUMN;
@@ -105,7 +105,7 @@ static bool fits(const struct draft *d, const struct ast *x)
 	return ok;
 }
 
-static void keep(struct draft *d, struct buf *take_text)
+static void keep(struct table_draft *d, struct buf *take_text)
 {
 	if (!buf_ok(take_text))
 		draft_refuse(d, 1499, "HY000", "Too many partitions were defined");
@@ -113,7 +113,7 @@ static void keep(struct draft *d, struct buf *take_text)
 	buf_done(take_text);
 }
 
-void draft_read_partitions(struct draft *d, const struct ast *by)
+void draft_read_partitions(struct table_draft *d, const struct ast *by)
 {
 	struct buf b;
 
@@ -132,7 +132,7 @@ void draft_read_partitions(struct draft *d, const struct ast *by)
 	d->t.lists_partitions = ast_find(by, AST_SHARE);
 }
 
-void draft_alter_partitions(struct draft *d, const struct ast *alter)
+void draft_alter_partitions(struct table_draft *d, const struct ast *alter)
 {
 	struct buf b;
 

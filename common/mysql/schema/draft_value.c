@@ -15,7 +15,7 @@ struct plain {
 	bool number; /* written as one */
 };
 
-static struct slice bytes_of(struct draft *d, const struct ast *x)
+static struct slice bytes_of(struct table_draft *d, const struct ast *x)
 {
 	struct slice bytes = my_bytes_read(x, d->memory);
 
@@ -25,7 +25,7 @@ static struct slice bytes_of(struct draft *d, const struct ast *x)
 }
 
 /* false: an expression. */
-static bool plain_of(struct draft *d, const struct ast *x, struct plain *ret)
+static bool plain_of(struct table_draft *d, const struct ast *x, struct plain *ret)
 {
 	const struct ast *first = x->first;
 
@@ -104,7 +104,7 @@ static bool as_year(const struct plain *p, struct decimal *v)
 	return true;
 }
 
-static bool as_float(struct draft *d, struct slice text, struct my_type t, struct slice *ret)
+static bool as_float(struct table_draft *d, struct slice text, struct my_type t, struct slice *ret)
 {
 	char room[DECIMAL_TEXT_MAX];
 	struct decimal v;
@@ -129,8 +129,8 @@ static bool as_float(struct draft *d, struct slice text, struct my_type t, struc
 	return true;
 }
 
-static bool as_number(struct draft *d, const struct ast *x, const struct plain *p, struct my_type t,
-		      struct slice *ret)
+static bool as_number(struct table_draft *d, const struct ast *x, const struct plain *p,
+		      struct my_type t, struct slice *ret)
 {
 	char text[DECIMAL_TEXT_MAX];
 	struct decimal v = decimal_of_int(0);
@@ -167,7 +167,8 @@ static bool as_number(struct draft *d, const struct ast *x, const struct plain *
 	return true;
 }
 
-static bool as_moment(struct draft *d, const struct plain *p, struct my_type t, struct slice *ret)
+static bool as_moment(struct table_draft *d, const struct plain *p, struct my_type t,
+		      struct slice *ret)
 {
 	char text[MOMENT_TEXT_MAX];
 	struct moment m;
@@ -203,7 +204,7 @@ static uint32_t listed(struct my_type t, struct slice text)
 	return UINT32_MAX;
 }
 
-static bool as_member(struct draft *d, struct slice text, struct my_type t, struct slice *ret)
+static bool as_member(struct table_draft *d, struct slice text, struct my_type t, struct slice *ret)
 {
 	uint64_t members = 0;
 	struct buf b;
@@ -237,7 +238,7 @@ static bool as_member(struct draft *d, struct slice text, struct my_type t, stru
 	return true;
 }
 
-static bool as_text(struct draft *d, struct slice text, struct my_type t, struct slice *ret)
+static bool as_text(struct table_draft *d, struct slice text, struct my_type t, struct slice *ret)
 {
 	bool limited = t.base == MY_CHAR || t.base == MY_VARCHAR || t.base == MY_BINARY ||
 		       t.base == MY_VARBINARY;
@@ -256,7 +257,7 @@ static bool as_text(struct draft *d, struct slice text, struct my_type t, struct
 }
 
 /* A number is the string that it shows: 007 is 7. */
-static struct slice shown(struct draft *d, const struct ast *x, const struct plain *p)
+static struct slice shown(struct table_draft *d, const struct ast *x, const struct plain *p)
 {
 	char text[DECIMAL_TEXT_MAX];
 	struct decimal v;
@@ -280,7 +281,7 @@ static bool is_now(const struct ast *x)
 	return false;
 }
 
-void draft_read_now(struct draft *d, const struct ast *x, struct my_column *c, bool on_update)
+void draft_read_now(struct table_draft *d, const struct ast *x, struct my_column *c, bool on_update)
 {
 	bool moment = c->type.base == MY_DATETIME || c->type.base == MY_TIMESTAMP;
 	char text[32];
@@ -299,7 +300,7 @@ void draft_read_now(struct draft *d, const struct ast *x, struct my_column *c, b
 	c->flags |= MY_DEFAULT_IS_SQL;
 }
 
-void draft_read_default(struct draft *d, const struct ast *x, struct my_column *c)
+void draft_read_default(struct table_draft *d, const struct ast *x, struct my_column *c)
 {
 	struct my_type t = c->type;
 	struct plain p = {0};

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static uint32_t place_of(const struct draft *d, uint32_t column)
+static uint32_t place_of(const struct table_draft *d, uint32_t column)
 {
 	for (uint32_t i = 0; i < d->order_n; i++) {
 		if (d->order[i] == column)
@@ -13,13 +13,13 @@ static uint32_t place_of(const struct draft *d, uint32_t column)
 	return NO_COLUMN;
 }
 
-bool alter_has(const struct draft *d, uint32_t column)
+bool alter_has(const struct table_draft *d, uint32_t column)
 {
 	return place_of(d, column) != NO_COLUMN;
 }
 
 /* By its name in the old table, or else one that this statement adds. */
-static uint32_t target(const struct draft *d, struct slice name)
+static uint32_t target(const struct table_draft *d, struct slice name)
 {
 	uint32_t i = my_table_column(d->old, name);
 
@@ -29,7 +29,7 @@ static uint32_t target(const struct draft *d, struct slice name)
 	return i != NO_COLUMN && i >= d->old_n ? i : NO_COLUMN;
 }
 
-static void unknown(struct draft *d, struct slice name)
+static void unknown(struct table_draft *d, struct slice name)
 {
 	draft_refuse(d, 1054, "42S22", "Unknown column '%.*s' in '%.*s'", SLICE(name),
 		     SLICE(d->old->name));
@@ -48,7 +48,7 @@ static struct slice old_name(const struct ast *action)
 }
 
 /* ADD … IF NOT EXISTS of a column that was there before. */
-static bool is_there(const struct draft *d, const struct ast *add, struct slice name)
+static bool is_there(const struct table_draft *d, const struct ast *add, struct slice name)
 {
 	for (uint32_t i = 0; i < d->order_n && add->flags & AST_F_IF_NOT_EXISTS; i++) {
 		if (d->order[i] < d->old_n && letters_alike(d->t.columns[d->order[i]].name, name))
@@ -57,7 +57,7 @@ static bool is_there(const struct draft *d, const struct ast *add, struct slice 
 	return false;
 }
 
-static void drop_column(struct draft *d, const struct ast *drop)
+static void drop_column(struct table_draft *d, const struct ast *drop)
 {
 	uint32_t i = target(d, drop->text), at = i == NO_COLUMN ? i : place_of(d, i);
 
@@ -73,7 +73,7 @@ static void drop_column(struct draft *d, const struct ast *drop)
 
 /* Gives old columns their new names. Those that get a new definition lose their expressions, which
  * need not be read again then. */
-static void rename_columns(struct draft *d, const struct ast *alter)
+static void rename_columns(struct table_draft *d, const struct ast *alter)
 {
 	for (const struct ast *n = alter->first; n && !d->rc; n = n->next) {
 		const struct ast *def = definition(n);
@@ -96,7 +96,7 @@ static void rename_columns(struct draft *d, const struct ast *alter)
 	}
 }
 
-static void place_column(struct draft *d, const struct ast *def, uint32_t column)
+static void place_column(struct table_draft *d, const struct ast *def, uint32_t column)
 {
 	const struct ast *place = ast_find(def, AST_PLACE);
 	uint32_t from = place_of(d, column), to = 0;
@@ -117,7 +117,7 @@ static void place_column(struct draft *d, const struct ast *def, uint32_t column
 	d->order_n++;
 }
 
-static void add_columns(struct draft *d, const struct ast *add)
+static void add_columns(struct table_draft *d, const struct ast *add)
 {
 	for (const struct ast *def = add->first; def && !d->rc; def = def->next) {
 		if (def->kind != AST_COLUMN_DEF || is_there(d, add, def->text))
@@ -133,7 +133,7 @@ static void add_columns(struct draft *d, const struct ast *add)
 }
 
 /* A check is not a part of the column's definition, and stays until it is dropped. */
-static void keep_check(struct draft *d, struct my_column *c, struct slice check)
+static void keep_check(struct table_draft *d, struct my_column *c, struct slice check)
 {
 	if (!c->check.p)
 		c->check = check;
@@ -145,7 +145,7 @@ static void keep_check(struct draft *d, struct my_column *c, struct slice check)
 		own->expression = check;
 }
 
-static void define_again(struct draft *d, const struct ast *action)
+static void define_again(struct table_draft *d, const struct ast *action)
 {
 	const struct ast *def = definition(action);
 	uint32_t i = target(d, old_name(action));
@@ -164,7 +164,7 @@ static void define_again(struct draft *d, const struct ast *action)
 
 /* ALTER a SET DEFAULT 1, DROP DEFAULT, SET INVISIBLE. A column that may be NULL and has no default
  * has NULL: SHOW CREATE TABLE could not tell the difference. */
-static void alter_column(struct draft *d, const struct ast *action)
+static void alter_column(struct table_draft *d, const struct ast *action)
 {
 	const struct ast *option = action->first;
 	uint32_t i = target(d, action->text);
@@ -190,7 +190,7 @@ static void alter_column(struct draft *d, const struct ast *action)
 	}
 }
 
-static void change_columns(struct draft *d, const struct ast *alter)
+static void change_columns(struct table_draft *d, const struct ast *alter)
 {
 	for (const struct ast *n = alter->first; n && !d->rc; n = n->next) {
 		if (n->kind == AST_ADD)
@@ -212,7 +212,7 @@ static void change_columns(struct draft *d, const struct ast *alter)
 	}
 }
 
-static void read_options(struct draft *d, const struct ast *alter)
+static void read_options(struct table_draft *d, const struct ast *alter)
 {
 	for (const struct ast *n = alter->first; n && !d->rc; n = n->next) {
 		if (n->kind != AST_OPTION)
@@ -224,7 +224,7 @@ static void read_options(struct draft *d, const struct ast *alter)
 	}
 }
 
-static void add_keys(struct draft *d, const struct ast *alter)
+static void add_keys(struct table_draft *d, const struct ast *alter)
 {
 	for (const struct ast *n = alter->first; n && !d->rc; n = n->next) {
 		const struct ast *def = definition(n);
@@ -240,7 +240,7 @@ static void add_keys(struct draft *d, const struct ast *alter)
 	}
 }
 
-static void rename_table(struct draft *d, const struct ast *alter)
+static void rename_table(struct table_draft *d, const struct ast *alter)
 {
 	for (const struct ast *n = alter->first; n && !d->rc; n = n->next) {
 		if (n->kind != AST_RENAME || n->word != W_TABLE)
@@ -251,7 +251,7 @@ static void rename_table(struct draft *d, const struct ast *alter)
 	}
 }
 
-static void alter_table(struct draft *d, const struct ast *alter)
+static void alter_table(struct table_draft *d, const struct ast *alter)
 {
 	for (const struct ast *n = alter->first; n && !d->rc; n = n->next) {
 		if (n->kind == AST_DROP && n->word == W_COLUMN)
@@ -277,11 +277,11 @@ int my_table_alter(const struct my_table *old, const struct ast *alter, struct s
 		   struct ast_memory *memory, struct my_table *ret_table, uint32_t **ret_from,
 		   struct err *e)
 {
-	struct draft d = {.sql = sql,
-			  .memory = memory,
-			  .e = e,
-			  .compat = alter->flags & AST_F_COMPAT &&
-				    !(old->columns[0].flags & MY_FREE)};
+	struct table_draft d = {.sql = sql,
+				.memory = memory,
+				.e = e,
+				.compat = alter->flags & AST_F_COMPAT &&
+					  !(old->columns[0].flags & MY_FREE)};
 
 	draft_copy(&d, old);
 	if (alter->kind == AST_CREATE_INDEX)

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-static bool drop_key(struct draft *d, struct slice name)
+static bool drop_key(struct table_draft *d, struct slice name)
 {
 	for (uint32_t i = 0; i < d->t.keys_n; i++) {
 		if (!my_name_eq(d->t.keys[i].name, name))
@@ -14,7 +14,7 @@ static bool drop_key(struct draft *d, struct slice name)
 	return false;
 }
 
-static bool drop_foreign(struct draft *d, struct slice name)
+static bool drop_foreign(struct table_draft *d, struct slice name)
 {
 	for (uint32_t i = 0; i < d->t.foreigns_n; i++) {
 		if (!my_name_eq(d->t.foreigns[i].name, name))
@@ -27,7 +27,7 @@ static bool drop_foreign(struct draft *d, struct slice name)
 	return false;
 }
 
-static bool drop_check(struct draft *d, struct slice name)
+static bool drop_check(struct table_draft *d, struct slice name)
 {
 	for (uint32_t i = 0; i < d->t.checks_n; i++) {
 		if (!my_name_eq(d->t.checks[i].name, name))
@@ -48,7 +48,7 @@ static bool drop_check(struct draft *d, struct slice name)
 	return false;
 }
 
-void alter_drop(struct draft *d, const struct ast *drop)
+void alter_drop(struct table_draft *d, const struct ast *drop)
 {
 	const char *what = "INDEX";
 	unsigned number = 1091;
@@ -102,7 +102,7 @@ static bool has_already(const struct my_table *t, const struct ast *x)
 	return found && x->text.n;
 }
 
-void alter_add_key(struct draft *d, const struct ast *x, unsigned flags)
+void alter_add_key(struct table_draft *d, const struct ast *x, unsigned flags)
 {
 	if ((x->flags | flags) & AST_F_IF_NOT_EXISTS && has_already(&d->t, x))
 		return;
@@ -116,14 +116,14 @@ void alter_add_key(struct draft *d, const struct ast *x, unsigned flags)
 		draft_read_check(d, x);
 }
 
-static void no_key(struct draft *d, struct slice name)
+static void no_key(struct table_draft *d, struct slice name)
 {
 	draft_refuse(d, 1176, "42000", "Key '%.*s' doesn't exist in table '%.*s'", SLICE(name),
 		     SLICE(d->old->name));
 }
 
 /* Names are those before the statement, so that two keys may exchange theirs. */
-static void rename_keys(struct draft *d, const struct ast *alter)
+static void rename_keys(struct table_draft *d, const struct ast *alter)
 {
 	struct slice *names = draft_memory(d, (d->t.keys_n + 1) * sizeof *names);
 
@@ -145,7 +145,7 @@ static void rename_keys(struct draft *d, const struct ast *alter)
 	}
 }
 
-static void alter_key(struct draft *d, const struct ast *action)
+static void alter_key(struct table_draft *d, const struct ast *action)
 {
 	const struct ast *o = action->first;
 	bool is_not = o->flags & AST_F_NOT;
@@ -171,7 +171,7 @@ static void alter_key(struct draft *d, const struct ast *action)
 
 /* Dropped columns leave a key, the last one takes it along; a unique one would mean something else
  * with fewer. false: the key goes. */
-static bool follow_columns(struct draft *d, struct my_key *key)
+static bool follow_columns(struct table_draft *d, struct my_key *key)
 {
 	uint32_t n = 0;
 
@@ -193,7 +193,7 @@ static bool follow_columns(struct draft *d, struct my_key *key)
 }
 
 /* A foreign key to its own table follows renamed columns; ddl/alter_foreign.c has the others. */
-static void follow_references(struct draft *d, struct my_foreign *f)
+static void follow_references(struct table_draft *d, struct my_foreign *f)
 {
 	struct slice *to = my_name_eq(f->table, d->old->name)
 				   ? draft_memory(d, f->columns_n * sizeof *to)
@@ -208,7 +208,7 @@ static void follow_references(struct draft *d, struct my_foreign *f)
 	f->to = to;
 }
 
-void alter_keys(struct draft *d, const struct ast *alter)
+void alter_keys(struct table_draft *d, const struct ast *alter)
 {
 	uint32_t n = 0;
 
@@ -240,7 +240,7 @@ static const struct my_key *serving(const struct my_table *t, const struct my_fo
 	return NULL;
 }
 
-void alter_check_foreigns(struct draft *d)
+void alter_check_foreigns(struct table_draft *d)
 {
 	for (uint32_t i = 0; i < d->t.foreigns_n && !d->rc; i++) {
 		const struct my_foreign *f = &d->t.foreigns[i];

@@ -4,8 +4,8 @@
 #include <string.h>
 
 /* Whether a column named in it is gone, *ret_gone, or still there, *ret_there. */
-static void look_for_columns(const struct draft *d, const struct ast *x, struct slice *ret_gone,
-			     bool *ret_there)
+static void look_for_columns(const struct table_draft *d, const struct ast *x,
+			     struct slice *ret_gone, bool *ret_there)
 {
 	if (x->kind == AST_COLUMN) {
 		uint32_t i = my_table_column(d->old, x->text);
@@ -19,8 +19,8 @@ static void look_for_columns(const struct draft *d, const struct ast *x, struct 
 }
 
 /* false: all columns that it names are gone, so a check may go with them; *ret_gone is one. */
-static bool read_again(struct draft *d, struct slice *text, const char *clause, struct slice of,
-		       bool enclosed, struct slice *ret_gone)
+static bool read_again(struct table_draft *d, struct slice *text, const char *clause,
+		       struct slice of, bool enclosed, struct slice *ret_gone)
 {
 	static const struct parse_options options = {.version = LEXER_VERSION};
 	uint8_t *sql = draft_memory(d, text->n + 3);
@@ -51,7 +51,7 @@ static bool read_again(struct draft *d, struct slice *text, const char *clause, 
 	return !gone.p || there;
 }
 
-static void column_again(struct draft *d, struct my_column *c)
+static void column_again(struct table_draft *d, struct my_column *c)
 {
 	const char *clause = c->generated.p ? "GENERATED ALWAYS AS" : "DEFAULT";
 	struct slice gone;
@@ -68,7 +68,7 @@ static void column_again(struct draft *d, struct my_column *c)
 		c->check = (struct slice){0};
 }
 
-static bool anything_changed(const struct draft *d)
+static bool anything_changed(const struct table_draft *d)
 {
 	for (uint32_t i = 0; i < d->old_n; i++) {
 		if (!slice_eq(d->t.columns[i].name, d->old->columns[i].name))
@@ -77,7 +77,7 @@ static bool anything_changed(const struct draft *d)
 	return d->order_n < d->old_n;
 }
 
-void alter_read_again(struct draft *d)
+void alter_read_again(struct table_draft *d)
 {
 	struct slice gone;
 	uint32_t n = 0;
@@ -109,7 +109,8 @@ void alter_read_again(struct draft *d)
 }
 
 /* A text keeps its room for characters, so it may need a larger type. */
-static void convert_column(struct draft *d, struct my_column *c, const struct my_collation *to)
+static void convert_column(struct table_draft *d, struct my_column *c,
+			   const struct my_collation *to)
 {
 	const struct my_collation *from = collation_of(c->type.collation);
 	enum my_base base = c->type.base;
@@ -130,7 +131,7 @@ static void convert_column(struct draft *d, struct my_column *c, const struct my
 		c->type.base = (uint8_t)(MY_BINARY + (base - MY_CHAR));
 }
 
-void alter_convert(struct draft *d, const struct ast *option)
+void alter_convert(struct table_draft *d, const struct ast *option)
 {
 	for (const struct ast *o = option->first; o && !d->rc; o = o->next)
 		draft_read_option(d, o);

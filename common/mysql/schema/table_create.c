@@ -1,6 +1,6 @@
 #include "common/mysql/schema/draft.h"
 
-static void read_keys(struct draft *d, const struct ast *create)
+static void read_keys(struct table_draft *d, const struct ast *create)
 {
 	for (const struct ast *n = create->first; n && !d->rc; n = n->next) {
 		switch (n->kind) {
@@ -31,7 +31,7 @@ const struct ast *my_table_declaration(const struct ast *create, struct slice na
 }
 
 /* Reads `def`, or takes the query's column if it is NULL. */
-static void add_column(struct draft *d, struct slice name, const struct ast *def,
+static void add_column(struct table_draft *d, struct slice name, const struct ast *def,
 		       const struct my_column *selected)
 {
 	if (draft_column(d, name) != UINT32_MAX)
@@ -47,11 +47,11 @@ int my_table_create_filled(const struct ast *create, struct slice sql, uint16_t 
 			   const struct my_table *selected, struct ast_memory *memory,
 			   struct my_table *ret_table, struct err *e)
 {
-	struct draft d = {.sql = sql,
-			  .memory = memory,
-			  .e = e,
-			  .compat = create->flags & AST_F_COMPAT,
-			  .stored = create->flags & AST_F_STORED};
+	struct table_draft d = {.sql = sql,
+				.memory = memory,
+				.e = e,
+				.compat = create->flags & AST_F_COMPAT,
+				.stored = create->flags & AST_F_STORED};
 
 	d.t.name = ast_find(create, AST_TABLE)->text;
 	d.t.collation = collation;
@@ -85,7 +85,7 @@ int my_table_create(const struct ast *create, struct slice sql, uint16_t collati
 
 int my_database_collation(const struct ast *define, uint16_t *ret_collation, struct err *e)
 {
-	struct draft d = {.e = e};
+	struct table_draft d = {.e = e};
 
 	for (const struct ast *o = define->first; o; o = o->next) {
 		if (o->word == W_CHARSET || o->word == W_COLLATE)

@@ -6,7 +6,7 @@
 
 #define NAME(s) (int)((s).n > 192 ? 192 : (s).n), (const char *)(s).p
 
-struct reading {
+struct type_parser {
 	const struct ast *type;
 	struct slice name;
 	struct my_type t;
@@ -81,7 +81,7 @@ enum my_base my_type_base(enum word word)
 	return MY_GEOMETRY;
 }
 
-static void read_lengths(struct reading *r)
+static void read_lengths(struct type_parser *r)
 {
 	const struct ast *n = r->type->first;
 	bool negative;
@@ -98,7 +98,7 @@ static void read_lengths(struct reading *r)
 }
 
 /* The digits of FLOAT, DOUBLE and DECIMAL. */
-static int read_digits(struct reading *r)
+static int read_digits(struct type_parser *r)
 {
 	bool decimal = r->t.base == MY_DECIMAL;
 	unsigned digits = decimal ? 65 : 255, scale = decimal ? 38 : 30;
@@ -135,7 +135,7 @@ static int read_digits(struct reading *r)
 	return 0;
 }
 
-static int read_number(struct reading *r)
+static int read_number(struct type_parser *r)
 {
 	unsigned widest = r->t.base == MY_BIT ? 64 : 255;
 
@@ -165,7 +165,7 @@ static int read_number(struct reading *r)
 	return 0;
 }
 
-static int read_second(struct reading *r)
+static int read_second(struct type_parser *r)
 {
 	if (r->length > 6)
 		return my_refuse(r->e, 1426, "42000",
@@ -175,7 +175,7 @@ static int read_second(struct reading *r)
 	return 0;
 }
 
-static int read_collation(struct reading *r, uint16_t collation)
+static int read_collation(struct type_parser *r, uint16_t collation)
 {
 	const struct my_collation *c = collation_of(collation);
 	const struct ast *set = ast_find(r->type, AST_OPTION), *own = set;
@@ -206,7 +206,7 @@ static int read_collation(struct reading *r, uint16_t collation)
 }
 
 /* TEXT(n) and BLOB(n) choose their size by n. */
-static void choose_size(struct reading *r, unsigned bytes_max)
+static void choose_size(struct type_parser *r, unsigned bytes_max)
 {
 	uint64_t bytes = r->length > UINT32_MAX ? UINT32_MAX : r->length * bytes_max;
 	unsigned size = bytes < 1u << 8 ? 0 : bytes < 1u << 16 ? 1 : bytes < 1u << 24 ? 2 : 3;
@@ -216,7 +216,7 @@ static void choose_size(struct reading *r, unsigned bytes_max)
 	r->t = t;
 }
 
-static int read_characters(struct reading *r)
+static int read_characters(struct type_parser *r)
 {
 	const struct my_collation *c = collation_of(r->t.collation);
 	bool fixed = r->t.base == MY_CHAR || r->t.base == MY_BINARY;
@@ -253,7 +253,7 @@ static struct slice without_blanks(struct slice s)
 	return s;
 }
 
-static int read_values(struct reading *r, struct ast_memory *memory)
+static int read_values(struct type_parser *r, struct ast_memory *memory)
 {
 	bool set = r->t.base == MY_SET;
 	uint32_t n = 0;
@@ -286,7 +286,7 @@ static int read_values(struct reading *r, struct ast_memory *memory)
 	return 0;
 }
 
-static void read_geometry(struct reading *r)
+static void read_geometry(struct type_parser *r)
 {
 	static const uint16_t kinds[] = {
 		W_GEOMETRY,   W_POINT,		 W_LINESTRING,	 W_POLYGON,
@@ -301,7 +301,7 @@ static void read_geometry(struct reading *r)
 int my_type_read(const struct ast *type, uint16_t collation, struct slice name,
 		 struct ast_memory *memory, struct my_type *ret_type, struct err *e)
 {
-	struct reading r = {
+	struct type_parser r = {
 		.type = type, .name = name, .t = my_type(my_type_base(type->word)), .e = e};
 	int rc = 0;
 

@@ -270,7 +270,7 @@ out:
 	return code;
 }
 
-struct finding {
+struct deploy_finding {
 	const struct cluster_conf *conf;
 	const struct node_set *set;
 	bool missing[CONF_NODES_MAX];
@@ -280,7 +280,7 @@ struct finding {
  * that has never run is deployed again, in case that was interrupted. */
 static void find_missing(void *ctx, size_t i)
 {
-	struct finding *f = ctx;
+	struct deploy_finding *f = ctx;
 	const char *test =
 		far_host_model(f->conf)
 			? "[ -e agent.ini ] && [ -e droverd.log -o -e members ] || exit 3"
@@ -293,7 +293,7 @@ static void find_missing(void *ctx, size_t i)
 int deploy_missing(struct cli *cli, const struct node_set *set, struct outcomes *ret_outcomes,
 		   struct err *e)
 {
-	struct finding f = {.conf = cli->conf, .set = set};
+	struct deploy_finding f = {.conf = cli->conf, .set = set};
 	struct node_set missing = {0};
 
 	control_each(set->nodes, set->n, find_missing, &f);

@@ -90,7 +90,7 @@ static int make_overlapping_authority(const struct cluster_conf *c, const char *
 	return rc ? rc : cert_save(c->tls.ca, strcat(pem, old), e);
 }
 
-static int make_certificates(struct cluster_conf *c, const struct found *model, struct err *e)
+static int make_certificates(struct cluster_conf *c, const struct found_dir *model, struct err *e)
 {
 	struct cert_request r = {.kind = LINK_USER, .for_s = CERT_S};
 	char names[CERT_NAMES_MAX];
@@ -102,7 +102,7 @@ static int make_certificates(struct cluster_conf *c, const struct found *model, 
 	return rc ? rc : cert_issue_file(c->id, c->tls.ca_key, &r, c->user_key, c->tls.cert, e);
 }
 
-int admin_dir_create(struct cluster_conf *c, const struct found *model, struct err *e)
+int admin_dir_create(struct cluster_conf *c, const struct found_dir *model, struct err *e)
 {
 	const struct admin_path next = admin_dir_path(c, 0, "cluster.ini.new");
 	uint8_t key[LINK_KEY_BYTES];
@@ -134,8 +134,8 @@ int admin_dir_create(struct cluster_conf *c, const struct found *model, struct e
 		 : err_sys(e, ERR_IO, errno, "%s", next.text);
 }
 
-static int write_agent_ini(const char *path, const struct found *f, const struct regain_plan *plan,
-			   struct err *e)
+static int write_agent_ini(const char *path, const struct found_dir *f,
+			   const struct regain_plan *plan, struct err *e)
 {
 	char id[16];
 	int rc = durable_save(path, buf_slice(&f->ini), 0600, false, e);
@@ -149,7 +149,7 @@ static int write_agent_ini(const char *path, const struct found *f, const struct
 	return rc ? rc : cluster_edit_key(path, "user", plan->user, plan->user_key, e);
 }
 
-int admin_dir_add_node(struct cluster_conf *c, struct conf_node *node, const struct found *f,
+int admin_dir_add_node(struct cluster_conf *c, struct conf_node *node, const struct found_dir *f,
 		       const struct regain_plan *plan, struct err *e)
 {
 	const struct ini_setting place[] = {
@@ -170,7 +170,7 @@ int admin_dir_add_node(struct cluster_conf *c, struct conf_node *node, const str
 	return rc ? rc : ini_edit_file(c->path, section, place, node->sudo ? 4 : 3, e);
 }
 
-int admin_dir_add_proxy(const struct cluster_conf *c, const struct found *f, struct err *e)
+int admin_dir_add_proxy(const struct cluster_conf *c, const struct found_dir *f, struct err *e)
 {
 	const struct conf_proxy *p = &f->proxy;
 	const struct bundle_path key = bundle_path(c, p, BUNDLE_KEY);

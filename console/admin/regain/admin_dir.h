@@ -23,13 +23,13 @@ bool admin_dir_has(const struct cluster_conf *c, uint32_t id, const char *file);
 
 /* Makes the keys, the authority and cluster.ini in c->dir, for c's user and nodes, whose keys it
  * replaces. `model` gives what all nodes share. */
-int admin_dir_create(struct cluster_conf *c, const struct found *model, struct err *e);
+int admin_dir_create(struct cluster_conf *c, const struct found_dir *model, struct err *e);
 /* Writes the node's agent.ini with the plan's keys, its certificates, and its host in cluster.ini.
  */
-int admin_dir_add_node(struct cluster_conf *c, struct conf_node *node, const struct found *f,
+int admin_dir_add_node(struct cluster_conf *c, struct conf_node *node, const struct found_dir *f,
 		       const struct regain_plan *plan, struct err *e);
 /* Copies a proxy's files and settings, unless cluster.ini has it. */
-int admin_dir_add_proxy(const struct cluster_conf *c, const struct found *f, struct err *e);
+int admin_dir_add_proxy(const struct cluster_conf *c, const struct found_dir *f, struct err *e);
 /* Deletes a file durably; it need not exist. */
 int admin_dir_delete(const struct cluster_conf *c, uint32_t id, const char *file, struct err *e);
 

@@ -17,14 +17,14 @@
 
 #define QUORUM_MS 30000
 
-struct attempt {
+struct regain_attempt {
 	struct cli *cli;
-	struct survey survey;
-	struct replacement todo;
-	const struct found *model; /* the node with the newest member list */
+	struct host_survey survey;
+	struct node_replacement todo;
+	const struct found_dir *model; /* the node with the newest member list */
 };
 
-static int open_directory(struct attempt *a, struct err *e)
+static int open_directory(struct regain_attempt *a, struct err *e)
 {
 	struct cli *cli = a->cli;
 	struct cluster_conf *c = cli->conf;
@@ -51,7 +51,7 @@ static int open_directory(struct attempt *a, struct err *e)
 	return rc;
 }
 
-static int learn_members(struct attempt *a, struct err *e)
+static int learn_members(struct regain_attempt *a, struct err *e)
 {
 	json_t *list = NULL;
 
@@ -63,7 +63,7 @@ static int learn_members(struct attempt *a, struct err *e)
 			  : 0;
 	}
 	for (size_t i = 0; i < a->survey.n; i++) {
-		const struct found *f = a->survey.all[i];
+		const struct found_dir *f = a->survey.all[i];
 		if (f->at.id && !f->list)
 			fprintf(stderr, "%s does not respond: %s\n", f->at.name, f->why.text);
 		if (f->list &&
@@ -82,12 +82,12 @@ static int learn_members(struct attempt *a, struct err *e)
 }
 
 /* Prints what was found. */
-static void choose_nodes(struct attempt *a)
+static void choose_nodes(struct regain_attempt *a)
 {
 	const struct cluster_conf *c = a->cli->conf;
 
 	for (const struct conf_node *node = c->nodes; node < c->nodes + c->nodes_n; node++) {
-		struct found *f = survey_node(&a->survey, node->id);
+		struct found_dir *f = survey_node(&a->survey, node->id);
 		if (node->removed ||
 		    (a->todo.rejoins && !admin_dir_has(c, node->id, ADMIN_DIR_UNFINISHED)))
 			continue;
@@ -111,13 +111,13 @@ static void choose_nodes(struct attempt *a)
 	fflush(stdout);
 }
 
-static int check_majority(const struct attempt *a, struct err *e)
+static int check_majority(const struct regain_attempt *a, struct err *e)
 {
 	unsigned voters = 0, needed = cluster_majority(a->cli->conf);
 	bool restarts = false;
 
 	for (size_t i = 0; i < a->todo.n; i++) {
-		const struct found *f = a->todo.nodes[i];
+		const struct found_dir *f = a->todo.nodes[i];
 		const char *role = json_field_text(members_find(a->model->list, f->at.id), "role");
 		voters += f->list && members_role(role) == CONF_VOTER;
 		restarts |= f->outdated;
@@ -132,10 +132,10 @@ static int check_majority(const struct attempt *a, struct err *e)
 		       needed, voters);
 }
 
-static int check_programs(const struct attempt *a, struct err *e)
+static int check_programs(const struct regain_attempt *a, struct err *e)
 {
 	for (size_t i = 0; i < a->todo.n; i++) {
-		const struct found *f = a->todo.nodes[i];
+		const struct found_dir *f = a->todo.nodes[i];
 		if (f->outdated && !(f->deployed && cli_flag(a->cli, "upgrade")))
 			return err_set(e, ERR_REFUSED,
 				       "the agent of %s is too old; %s; nothing was changed",
@@ -162,7 +162,7 @@ static int check_members(struct cli *cli, struct err *e)
 	return rc;
 }
 
-static int rebuild(struct attempt *a, struct err *e)
+static int rebuild(struct regain_attempt *a, struct err *e)
 {
 	struct cli *cli = a->cli;
 	struct cluster_conf *c = cli->conf;
@@ -208,7 +208,7 @@ static void print_remaining(const struct cluster_conf *c)
 	       "checks it.\n");
 }
 
-static int conclude(const struct attempt *a)
+static int conclude(const struct regain_attempt *a)
 {
 	const struct cluster_conf *c = a->cli->conf;
 	bool complete = a->survey.failed_hosts == 0;
@@ -219,7 +219,7 @@ static int conclude(const struct attempt *a)
 	else if (!a->todo.n)
 		printf("No keys were replaced. To replace all of them, name a new directory.\n");
 	for (size_t i = 0; i < a->todo.n; i++) {
-		const struct found *f = a->todo.nodes[i];
+		const struct found_dir *f = a->todo.nodes[i];
 		if (!f->list)
 			printf("%s has its new key, but did not respond: drover start %s\n",
 			       f->at.name, f->at.name);
@@ -248,7 +248,7 @@ static int fail(struct cli *cli, const struct err *e)
 	return cli_fail(cli, e);
 }
 
-static int attempt(struct attempt *a)
+static int attempt(struct regain_attempt *a)
 {
 	struct cli *cli = a->cli;
 	const char *hosts = cli_text(cli, "hosts");
@@ -284,7 +284,7 @@ static int attempt(struct attempt *a)
 
 static int run_regain(struct cli *cli)
 {
-	struct attempt a = {.cli = cli};
+	struct regain_attempt a = {.cli = cli};
 
 	if (!cli_given(cli, "hosts") || !cli_text(cli, "hosts")[0])
 		return cli_usage(cli, "--hosts must name the hosts of a majority of the voters");

@@ -25,7 +25,7 @@ static bool is_ready(const json_t *status, const void *ctx)
 	return json_is_true(json_object_get(json_object_get(status, "health"), "ready"));
 }
 
-int replacement_upgrade(const struct replacement *r, struct err *e)
+int replacement_upgrade(const struct node_replacement *r, struct err *e)
 {
 	const struct control_restart how = {RESTART_MS, true};
 	struct control_started started;
@@ -33,7 +33,7 @@ int replacement_upgrade(const struct replacement *r, struct err *e)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < r->n; i++) {
-		struct found *f = r->nodes[i];
+		struct found_dir *f = r->nodes[i];
 		if (!f->outdated)
 			continue;
 		fprintf(stderr, "%s: upgrading\n", f->at.name);
@@ -94,7 +94,7 @@ static void put_plan(struct buf *script, const struct regain_plan *plan)
 	buf_put_text(script, "take " REGAIN_FILE "\n");
 }
 
-static int run(const struct found *f, struct buf *take_script, struct err *e)
+static int run(const struct found_dir *f, struct buf *take_script, struct err *e)
 {
 	int rc = buf_ok(take_script)
 			 ? ssh_run(&f->at, buf_str(take_script), NULL, e)
@@ -108,8 +108,8 @@ static int run(const struct found *f, struct buf *take_script, struct err *e)
 
 /* --- the steps --- */
 
-static int accept_new(const struct cluster_conf *c, struct found *f, const struct regain_plan *plan,
-		      struct err *e)
+static int accept_new(const struct cluster_conf *c, struct found_dir *f,
+		      const struct regain_plan *plan, struct err *e)
 {
 	char ca[CERT_CHAIN_MAX] = "";
 	struct buf script;
@@ -135,8 +135,8 @@ static int accept_new(const struct cluster_conf *c, struct found *f, const struc
 	return run(f, &script, e);
 }
 
-static int use_new(const struct cluster_conf *c, struct found *f, const struct regain_plan *plan,
-		   struct err *e)
+static int use_new(const struct cluster_conf *c, struct found_dir *f,
+		   const struct regain_plan *plan, struct err *e)
 {
 	const struct admin_path key = admin_dir_path(c, f->at.id, "node.key"),
 				cert = admin_dir_path(c, f->at.id, "node.crt");
@@ -156,8 +156,8 @@ static int use_new(const struct cluster_conf *c, struct found *f, const struct r
 	return run(f, &script, e);
 }
 
-static int refuse_old(const struct cluster_conf *c, struct found *f, const struct regain_plan *plan,
-		      struct err *e)
+static int refuse_old(const struct cluster_conf *c, struct found_dir *f,
+		      const struct regain_plan *plan, struct err *e)
 {
 	struct buf script;
 
@@ -189,9 +189,9 @@ static bool lists_keys(const json_t *list, const void *ctx)
 	return json_is_true(json_object_get(list, "kept"));
 }
 
-static const struct step {
-	int (*act)(const struct cluster_conf *c, struct found *f, const struct regain_plan *plan,
-		   struct err *e);
+static const struct replacement_step {
+	int (*act)(const struct cluster_conf *c, struct found_dir *f,
+		   const struct regain_plan *plan, struct err *e);
 	enum regain_step told;
 	unsigned method;
 	bool (*is_done)(const json_t *response, const void *plan);
@@ -205,8 +205,8 @@ static const struct step {
 	 "stored the new keys"},
 };
 
-static int take_step(const struct replacement *r, const struct step *s, struct regain_plan *plan,
-		     struct err *e)
+static int take_step(const struct node_replacement *r, const struct replacement_step *s,
+		     struct regain_plan *plan, struct err *e)
 {
 	/* A node that rejoins has no links to lose, and refuses its own old key at once. */
 	bool waits = !r->rejoins || s->told == REGAIN_COMMIT;
@@ -223,7 +223,7 @@ static int take_step(const struct replacement *r, const struct step *s, struct r
 	return rc;
 }
 
-static struct found *found_of(const struct replacement *r, uint32_t id)
+static struct found_dir *found_of(const struct node_replacement *r, uint32_t id)
 {
 	for (size_t i = 0; i < r->n; i++) {
 		if (r->nodes[i]->at.id == id)
@@ -232,7 +232,7 @@ static struct found *found_of(const struct replacement *r, uint32_t id)
 	return NULL;
 }
 
-static int make_plan(const struct replacement *r, struct regain_plan *plan, struct err *e)
+static int make_plan(const struct node_replacement *r, struct regain_plan *plan, struct err *e)
 {
 	const struct cluster_conf *c = r->conf;
 	uint8_t secret[LINK_SECRET_BYTES];
@@ -244,7 +244,7 @@ static int make_plan(const struct replacement *r, struct regain_plan *plan, stru
 	for (const struct conf_node *node = c->nodes; node < c->nodes + c->nodes_n; node++) {
 		if (node->removed)
 			continue;
-		const struct found *f = found_of(r, node->id);
+		const struct found_dir *f = found_of(r, node->id);
 		struct regain_key *k = &plan->nodes[plan->nodes_n++];
 		k->id = node->id;
 		memcpy(k->key, node->key, sizeof k->key);
@@ -253,14 +253,14 @@ static int make_plan(const struct replacement *r, struct regain_plan *plan, stru
 	return rc;
 }
 
-int replacement_run(const struct replacement *r, struct err *e)
+int replacement_run(const struct node_replacement *r, struct err *e)
 {
 	struct cluster_conf *c = r->conf;
 	struct regain_plan plan = {0};
 	int rc = make_plan(r, &plan, e);
 
 	for (uint32_t i = 0; rc == 0 && i < c->nodes_n; i++) {
-		const struct found *f = found_of(r, c->nodes[i].id);
+		const struct found_dir *f = found_of(r, c->nodes[i].id);
 		rc = f ? admin_dir_add_node(c, &c->nodes[i], f, &plan, e) : 0;
 	}
 	for (size_t i = 0; rc == 0 && i < sizeof steps / sizeof *steps; i++)

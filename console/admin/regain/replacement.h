@@ -14,15 +14,15 @@
 
 #include "console/admin/regain/survey.h"
 
-struct replacement {
+struct node_replacement {
 	struct cluster_conf *conf;
 	size_t n;
-	struct found *nodes[CONF_NODES_MAX];
+	struct found_dir *nodes[CONF_NODES_MAX];
 	bool rejoins; /* the other nodes have the new keys already */
 };
 
 /* Restarts the outdated agents with this release's program, one at a time. */
-int replacement_upgrade(const struct replacement *r, struct err *e);
-int replacement_run(const struct replacement *r, struct err *e);
+int replacement_upgrade(const struct node_replacement *r, struct err *e);
+int replacement_run(const struct node_replacement *r, struct err *e);
 
 #endif

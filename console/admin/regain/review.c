@@ -107,7 +107,7 @@ int review_cluster(struct cli *cli, bool first, struct err *e)
 	return rc;
 }
 
-int review_ssh_keys(const struct survey *s, struct err *e)
+int review_ssh_keys(const struct host_survey *s, struct err *e)
 {
 	int rc = 0;
 

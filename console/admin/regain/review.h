@@ -13,6 +13,6 @@
  * `first`: the directory is new, so the backup key is also recorded as lost. */
 int review_cluster(struct cli *cli, bool first, struct err *e);
 /* Lists the keys that each host's sshd accepts, as far as the login can read them. */
-int review_ssh_keys(const struct survey *s, struct err *e);
+int review_ssh_keys(const struct host_survey *s, struct err *e);
 
 #endif

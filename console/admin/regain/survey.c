@@ -29,7 +29,7 @@ static bool trust_nobody(void *ctx, struct link_identity *claimed, enum link_pur
 	return false;
 }
 
-json_t *survey_ask(struct found *f, unsigned method)
+json_t *survey_ask(struct found_dir *f, unsigned method)
 {
 	struct hub_options o = {
 		.cluster_id = f->at.network,
@@ -62,7 +62,7 @@ json_t *survey_ask(struct found *f, unsigned method)
 	return json;
 }
 
-int survey_await(struct found *f, unsigned method,
+int survey_await(struct found_dir *f, unsigned method,
 		 bool (*holds)(const json_t *response, const void *ctx), const void *ctx,
 		 const char *what, struct err *e)
 {
@@ -78,7 +78,7 @@ int survey_await(struct found *f, unsigned method,
 	}
 }
 
-static int examine_agent(struct found *f, struct err *e)
+static int examine_agent(struct found_dir *f, struct err *e)
 {
 	char line[64];
 	int rc = ssh_ask(&f->at,
@@ -107,7 +107,7 @@ static int examine_agent(struct found *f, struct err *e)
 
 /* --- a directory's files --- */
 
-static int parse_agent(struct found *f, FILE *ini, struct err *e)
+static int parse_agent(struct found_dir *f, FILE *ini, struct err *e)
 {
 	const struct agent_conf *a = &f->agent;
 	int rc = agent_conf_read(ini, SURVEY_DIR "/agent.ini", &f->agent, e);
@@ -127,7 +127,7 @@ static int parse_agent(struct found *f, FILE *ini, struct err *e)
 	return 0;
 }
 
-static int parse_proxy(struct found *f, FILE *ini, struct err *e)
+static int parse_proxy(struct found_dir *f, FILE *ini, struct err *e)
 {
 	struct cluster_conf *c = malloc(sizeof *c);
 
@@ -148,7 +148,7 @@ static int parse_proxy(struct found *f, FILE *ini, struct err *e)
 	return rc;
 }
 
-static int parse_ini(struct found *f, bool is_node, struct err *e)
+static int parse_ini(struct found_dir *f, bool is_node, struct err *e)
 {
 	struct buf text;
 
@@ -169,7 +169,7 @@ static int parse_ini(struct found *f, bool is_node, struct err *e)
 	return rc;
 }
 
-static int read_directory(struct found *f, struct err *e)
+static int read_directory(struct found_dir *f, struct err *e)
 {
 	static const char script[] =
 		"k=node ini=agent.ini; [ -e $ini ] || k=proxy ini=cluster.ini\n"
@@ -203,7 +203,7 @@ static int read_directory(struct found *f, struct err *e)
 	return rc;
 }
 
-static void found_free(struct found *f)
+static void found_free(struct found_dir *f)
 {
 	explicit_bzero(f->secret, sizeof f->secret);
 	buf_done(&f->ini);
@@ -214,7 +214,7 @@ static void found_free(struct found *f)
 /* --- hosts --- */
 
 /* Returns 1 if it is new, and 0 if it was found under another name of its host. */
-static int is_new(const struct survey *s, const struct conf_node *at, struct err *e)
+static int is_new(const struct host_survey *s, const struct conf_node *at, struct err *e)
 {
 	for (size_t i = 0; i < s->n; i++) {
 		const struct conf_node *other = &s->all[i]->at;
@@ -237,10 +237,10 @@ static int is_new(const struct survey *s, const struct conf_node *at, struct err
 }
 
 /* Returns 1 if the directory belongs to the cluster, else 0 or an error. */
-static int add_directory(struct survey *s, const struct conf_node *host, struct slice dir,
+static int add_directory(struct host_survey *s, const struct conf_node *host, struct slice dir,
 			 struct err *e)
 {
-	struct found *f = calloc(1, sizeof *f);
+	struct found_dir *f = calloc(1, sizeof *f);
 
 	if (!f)
 		return err_set(e, ERR_NOMEM, "no memory for a node");
@@ -290,7 +290,8 @@ static int list_directories(struct conf_node *host, const char *dirs, struct buf
 	return rc;
 }
 
-static int survey_host(struct survey *s, struct conf_node *host, const char *dirs, struct err *e)
+static int survey_host(struct host_survey *s, struct conf_node *host, const char *dirs,
+		       struct err *e)
 {
 	struct err why;
 	struct buf said;
@@ -314,7 +315,7 @@ static int survey_host(struct survey *s, struct conf_node *host, const char *dir
 	return rc < 0 ? rc : 0;
 }
 
-int survey_hosts(struct survey *s, const char *hosts, const char *dirs, struct err *e)
+int survey_hosts(struct host_survey *s, const char *hosts, const char *dirs, struct err *e)
 {
 	struct conf_node host = {.control = CONF_CONTROL_SSH};
 	int rc = 0;
@@ -331,13 +332,13 @@ int survey_hosts(struct survey *s, const char *hosts, const char *dirs, struct e
 			  : err_set(e, ERR_UNREACHABLE, "no node was found; nothing was changed");
 }
 
-void survey_done(struct survey *s)
+void survey_done(struct host_survey *s)
 {
 	while (s->n > 0)
 		found_free(s->all[--s->n]);
 }
 
-struct found *survey_node(const struct survey *s, uint32_t id)
+struct found_dir *survey_node(const struct host_survey *s, uint32_t id)
 {
 	for (size_t i = 0; i < s->n; i++) {
 		if (s->all[i]->at.id == id)

@@ -16,7 +16,7 @@
 #define SURVEY_DIR "/node" /* stands for the directory on the host in parsed paths */
 
 /* A directory on a host. */
-struct found {
+struct found_dir {
 	struct conf_node at; /* with the key that is there; id 0: a proxy */
 	uint8_t secret[LINK_SECRET_BYTES];
 	bool tls;
@@ -30,23 +30,23 @@ struct found {
 	struct err why;
 };
 
-struct survey {
+struct host_survey {
 	char cluster_id[CONF_ID_MAX]; /* may be set beforehand, to choose among several */
 	size_t n;
-	struct found *all[SURVEY_MAX];
+	struct found_dir *all[SURVEY_MAX];
 	unsigned failed_hosts;
 };
 
 /* Searches the directories and their subdirectories; both lists are comma-separated. A host that
  * fails or has nothing is reported on stderr and skipped. */
-int survey_hosts(struct survey *s, const char *hosts, const char *dirs, struct err *e);
-void survey_done(struct survey *s);
-struct found *survey_node(const struct survey *s, uint32_t id); /* NULL: not found */
+int survey_hosts(struct host_survey *s, const char *hosts, const char *dirs, struct err *e);
+void survey_done(struct host_survey *s);
+struct found_dir *survey_node(const struct host_survey *s, uint32_t id); /* NULL: not found */
 
 /* Calls RPC_STATUS, or RPC_MEMBER for the list. The caller frees the result; NULL: see f->why. */
-json_t *survey_ask(struct found *f, unsigned method);
+json_t *survey_ask(struct found_dir *f, unsigned method);
 /* Asks until `holds` accepts the response. `what` completes "NODE has not". ERR_TIMEOUT. */
-int survey_await(struct found *f, unsigned method,
+int survey_await(struct found_dir *f, unsigned method,
 		 bool (*holds)(const json_t *response, const void *ctx), const void *ctx,
 		 const char *what, struct err *e);
 

@@ -26,7 +26,7 @@ void container_name(const struct conf_node *node, char ret_name[CONTAINER_NAME_M
 
 /* --- what there is --- */
 
-struct seen {
+struct container_info {
 	char name[CONTAINER_NAME_MAX];
 	char status[16];
 	int exit_code;
@@ -43,11 +43,11 @@ static const char seen_form[] =
 	"{{.Image}} "
 	"{{range .Mounts}}{{if eq .Destination \"" CONTAINER_DIR "\"}}{{.Source}}{{end}}{{end}}";
 
-static bool read_seen(const char *line, struct seen *ret_seen)
+static bool read_seen(const char *line, struct container_info *ret_seen)
 {
 	int at = 0;
 
-	*ret_seen = (struct seen){0};
+	*ret_seen = (struct container_info){0};
 	/* docker puts a slash before the name. */
 	if (sscanf(line + (line[0] == '/'), "%126s %15s %d %u %511s %197s %n", ret_seen->name,
 		   ret_seen->status, &ret_seen->exit_code, &ret_seen->restarts, ret_seen->networks,
@@ -73,13 +73,13 @@ static bool is_strange(const struct conf_node *node, const char *directory)
 }
 
 /* Asks about all in one step. It fails if any is missing, but still reports the others. */
-static int inspect_all(const struct conf_node *const *nodes, size_t n, struct seen *ret_seen,
-		       struct err *e)
+static int inspect_all(const struct conf_node *const *nodes, size_t n,
+		       struct container_info *ret_seen, struct err *e)
 {
 	char names[CONF_NODES_MAX][CONTAINER_NAME_MAX];
 	const char *args[CONF_NODES_MAX + 6] = {"inspect", "--type", "container", "--format",
 						seen_form};
-	struct seen one;
+	struct container_info one;
 	struct buf said;
 
 	for (size_t i = 0; i < n; i++) {
@@ -105,7 +105,7 @@ static int inspect_all(const struct conf_node *const *nodes, size_t n, struct se
 }
 
 /* ret_seen[i].name is "" if there is no such container. */
-static int see_all(const struct conf_node *const *nodes, size_t n, struct seen *ret_seen,
+static int see_all(const struct conf_node *const *nodes, size_t n, struct container_info *ret_seen,
 		   struct err *e)
 {
 	char name[CONTAINER_NAME_MAX];
@@ -129,12 +129,12 @@ static int see_all(const struct conf_node *const *nodes, size_t n, struct seen *
 	return rc;
 }
 
-static int see(const struct conf_node *node, struct seen *ret_seen, struct err *e)
+static int see(const struct conf_node *node, struct container_info *ret_seen, struct err *e)
 {
 	return see_all(&node, 1, ret_seen, e);
 }
 
-static enum control_state state_of(const struct seen *s)
+static enum control_state state_of(const struct container_info *s)
 {
 	if (strcmp(s->status, "running") == 0 || strcmp(s->status, "stopping") == 0)
 		return CONTROL_RUNNING;
@@ -142,7 +142,8 @@ static enum control_state state_of(const struct seen *s)
 }
 
 /* `address` NULL: any. */
-static bool is_on_network(const struct conf_node *node, const struct seen *s, const char *address)
+static bool is_on_network(const struct conf_node *node, const struct container_info *s,
+			  const char *address)
 {
 	char entry[CONF_ID_MAX + INET_ADDRSTRLEN + 4];
 
@@ -152,7 +153,7 @@ static bool is_on_network(const struct conf_node *node, const struct seen *s, co
 }
 
 /* Whether it has its address from cluster.ini, where the other nodes find it even without DNS. */
-static bool is_in_place(const struct conf_node *node, const struct seen *s)
+static bool is_in_place(const struct conf_node *node, const struct container_info *s)
 {
 	char ip[INET_ADDRSTRLEN];
 
@@ -160,7 +161,7 @@ static bool is_in_place(const struct conf_node *node, const struct seen *s)
 			     state_of(s) != CONTROL_DOWN && container_ip(node, ip)[0] ? ip : NULL);
 }
 
-static void take_look(const struct conf_node *node, const struct seen *s,
+static void take_look(const struct conf_node *node, const struct container_info *s,
 		      struct control_look *ret_look)
 {
 	enum control_state state = s->name[0] && !s->is_strange ? state_of(s) : CONTROL_DOWN;
@@ -173,7 +174,7 @@ static void take_look(const struct conf_node *node, const struct seen *s,
 void container_look_all(const struct conf_node *const *nodes, size_t n,
 			struct control_look *ret_looks)
 {
-	struct seen *seen = calloc(n ? n : 1, sizeof *seen);
+	struct container_info *seen = calloc(n ? n : 1, sizeof *seen);
 	int rc = seen && n ? see_all(nodes, n, seen, NULL) : ERR_NOMEM;
 
 	for (size_t i = 0; i < n; i++) {
@@ -201,7 +202,7 @@ static bool lives(const struct conf_node *node, pid_t pid)
 /* --- starting --- */
 
 /* Connects the container to the cluster's network, with the node's address. */
-static int reconnect(const struct conf_node *node, const struct seen *s, struct err *e)
+static int reconnect(const struct conf_node *node, const struct container_info *s, struct err *e)
 {
 	char ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
 	const char *disconnect[] = {"network", "disconnect", node->network, s->name, NULL};
@@ -223,11 +224,12 @@ static int reconnect(const struct conf_node *node, const struct seen *s, struct 
 	return rc ? rc : engine_run(args, NULL, e);
 }
 
-static int start_existing(const struct conf_node *node, const struct seen *before, struct err *e)
+static int start_existing(const struct conf_node *node, const struct container_info *before,
+			  struct err *e)
 {
 	const char *begin[] = {"start", before->name, NULL};
 	const char *stop[] = {"stop", before->name, NULL};
-	struct seen now;
+	struct container_info now;
 	int rc = is_in_place(node, before) ? 0 : reconnect(node, before, e);
 
 	if (rc == 0 && (rc = engine_run(begin, NULL, e)))
@@ -245,7 +247,7 @@ static int start_existing(const struct conf_node *node, const struct seen *befor
 	return rc ? rc : engine_run(begin, NULL, e);
 }
 
-static int see_own(const struct conf_node *node, struct seen *s, struct err *e)
+static int see_own(const struct conf_node *node, struct container_info *s, struct err *e)
 {
 	int rc = see(node, s, e);
 
@@ -260,7 +262,7 @@ static int see_own(const struct conf_node *node, struct seen *s, struct err *e)
 
 int container_is_current(const struct conf_node *node, bool *ret_is, struct err *e)
 {
-	struct seen s = {0};
+	struct container_info s = {0};
 	int rc = see_own(node, &s, e);
 
 	*ret_is = rc == 0 && state_of(&s) == CONTROL_RUNNING && container_has_image(node, s.image);
@@ -270,7 +272,7 @@ int container_is_current(const struct conf_node *node, bool *ret_is, struct err 
 static int start(const struct conf_node *node, struct control_started *ret_started, struct err *e)
 {
 	struct stat directory;
-	struct seen s = {0};
+	struct container_info s = {0};
 
 	*ret_started = (struct control_started){.pid = 1, .log_from = (off_t)time(NULL)};
 	int rc = container_give_dir(node, &directory, e);
@@ -291,7 +293,7 @@ static bool ended(const struct conf_node *node, const struct control_started *st
 {
 	char name[CONTAINER_NAME_MAX];
 	const char *stop[] = {"stop", name, NULL};
-	struct seen s;
+	struct container_info s;
 
 	(void)started;
 	if (see(node, &s, NULL) || (state_of(&s) != CONTROL_DOWN && s.restarts == 0))
@@ -403,7 +405,7 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 
 int container_link(const struct conf_node *node, enum container_link *ret_link, struct err *e)
 {
-	struct seen s;
+	struct container_info s;
 	int rc = see(node, &s, e);
 
 	if (rc)
@@ -419,7 +421,7 @@ int container_link(const struct conf_node *node, enum container_link *ret_link, 
 
 int container_connect(const struct conf_node *node, struct err *e)
 {
-	struct seen s;
+	struct container_info s;
 	int rc = see_own(node, &s, e);
 
 	if (rc == 0 && !s.name[0])
@@ -433,7 +435,7 @@ int container_remove(const struct conf_node *node, struct err *e)
 {
 	char name[CONTAINER_NAME_MAX];
 	const char *args[] = {"rm", "--force", "--volumes", name, NULL};
-	struct seen s;
+	struct container_info s;
 	int rc = see(node, &s, e);
 
 	if (rc || !s.name[0] || s.is_strange)
@@ -447,7 +449,7 @@ int container_remove(const struct conf_node *node, struct err *e)
 void container_remove_network(const struct conf_node *node)
 {
 	const char *args[] = {"network", "rm", node->network, NULL};
-	struct seen s;
+	struct container_info s;
 
 	/* Docker would remove it although stopped containers need it. */
 	if (see(node, &s, NULL) == 0 && !s.name[0])

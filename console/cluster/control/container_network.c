@@ -39,12 +39,12 @@ static uint32_t address_number(const char *text)
 	return inet_pton(AF_INET, text, &in) == 1 ? ntohl(in.s_addr) : 0;
 }
 
-struct range {
+struct address_range {
 	uint32_t first, last;
 };
 
 /* Docker reports a block, and Podman the two ends. Without either, any address may be given out. */
-static struct range dynamic_range(const json_t *network)
+static struct address_range dynamic_range(const json_t *network)
 {
 	const json_t *docker = json_object_get(json_object_get(network, "IPAM"), "Config");
 	const json_t *podman = json_object_get(
@@ -55,11 +55,11 @@ static struct range dynamic_range(const json_t *network)
 
 	if (sscanf(block, "%15[0-9.]/%u", ip, &bits) == 2 && bits < 32) {
 		uint32_t host_mask = UINT32_MAX >> bits, address = address_number(ip);
-		return (struct range){address & ~host_mask, address | host_mask};
+		return (struct address_range){address & ~host_mask, address | host_mask};
 	}
 	uint32_t last = address_number(json_field_text(podman, "end_ip"));
-	return (struct range){address_number(json_field_text(podman, "start_ip")),
-			      last ? last : UINT32_MAX};
+	return (struct address_range){address_number(json_field_text(podman, "start_ip")),
+				      last ? last : UINT32_MAX};
 }
 
 static json_t *inspect(const char *name)
@@ -107,7 +107,7 @@ int container_network_check(const struct cluster_conf *c, struct err *e)
 			continue;
 		if (!networks && !(networks = inspect(node->network)))
 			break;
-		struct range dynamic = dynamic_range(json_array_get(networks, 0));
+		struct address_range dynamic = dynamic_range(json_array_get(networks, 0));
 		if (dynamic.first <= address_number(ip) && address_number(ip) <= dynamic.last)
 			rc = explain(node, e);
 	}

@@ -136,7 +136,7 @@ int control_thread(void *(*run)(void *ctx), void *ctx, pthread_t *ret_thread)
 	return rc;
 }
 
-struct act {
+struct node_action {
 	void (*act)(void *ctx, size_t i);
 	void *ctx;
 	size_t i;
@@ -146,7 +146,7 @@ struct act {
 
 static void *act_apart(void *ctx)
 {
-	struct act *a = ctx;
+	struct node_action *a = ctx;
 
 	a->act(a->ctx, a->i);
 	return NULL;
@@ -155,10 +155,10 @@ static void *act_apart(void *ctx)
 void control_each(const struct conf_node *const *nodes, size_t n, void (*act)(void *ctx, size_t i),
 		  void *ctx)
 {
-	struct act acts[CONF_NODES_MAX];
+	struct node_action acts[CONF_NODES_MAX];
 
 	for (size_t i = 0; i < n; i++) {
-		acts[i] = (struct act){.act = act, .ctx = ctx, .i = i};
+		acts[i] = (struct node_action){.act = act, .ctx = ctx, .i = i};
 		/* A single node needs no thread. If a thread cannot be made, the node is handled on
 		 * this one. */
 		acts[i].is_apart = n > 1 && control_of(nodes[i])->is_slow &&
@@ -174,14 +174,14 @@ void control_each(const struct conf_node *const *nodes, size_t n, void (*act)(vo
 	}
 }
 
-struct looking {
+struct node_inspection {
 	const struct conf_node *const *nodes;
 	struct control_look *looks;
 };
 
 static void look_one(void *ctx, size_t i)
 {
-	const struct looking *l = ctx;
+	const struct node_inspection *l = ctx;
 
 	control_of(l->nodes[i])->look(l->nodes[i], &l->looks[i]);
 }
@@ -189,7 +189,7 @@ static void look_one(void *ctx, size_t i)
 void control_look_all(const struct conf_node *const *nodes, size_t n,
 		      struct control_look *ret_looks)
 {
-	control_each(nodes, n, look_one, &(struct looking){nodes, ret_looks});
+	control_each(nodes, n, look_one, &(struct node_inspection){nodes, ret_looks});
 	for (size_t i = 0; i < n; i++)
 		if (nodes[i]->control == CONF_CONTROL_SSH && ret_looks[i].state == CONTROL_UNKNOWN)
 			ret_looks[i].lacks = CONTROL_LACKS_HOST;

@@ -55,12 +55,12 @@ static struct host *host_of(const struct conf_node *node, struct err *e)
 }
 
 /* The destination of output: a buffer or a file descriptor. */
-struct drain {
+struct ssh_output {
 	struct buf *said;
 	int fd;
 };
 
-static int drain(const struct drain *d, const char *p, size_t n, struct err *e)
+static int drain(const struct ssh_output *d, const char *p, size_t n, struct err *e)
 {
 	if (d->fd < 0) {
 		buf_append(d->said, p, n);
@@ -78,8 +78,8 @@ static int drain(const struct drain *d, const char *p, size_t n, struct err *e)
 
 /* Passes everything before the sentinel to the drain. After the sentinel come the exit status and a
  * newline. */
-static int read_answer(struct host *h, uint64_t deadline_ms, const struct drain *d, int *ret_code,
-		       struct err *e)
+static int read_answer(struct host *h, uint64_t deadline_ms, const struct ssh_output *d,
+		       int *ret_code, struct err *e)
 {
 	char *text = malloc(PART_BYTES + 1);
 	size_t n = 0, sentinel_n = strlen(h->sentinel);
@@ -114,8 +114,8 @@ static int read_answer(struct host *h, uint64_t deadline_ms, const struct drain 
 	return rc;
 }
 
-static int run_on(struct host *h, struct slice script, uint64_t timeout_ms, const struct drain *d,
-		  int *ret_code, struct err *e)
+static int run_on(struct host *h, struct slice script, uint64_t timeout_ms,
+		  const struct ssh_output *d, int *ret_code, struct err *e)
 {
 	uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
 	struct buf b;
@@ -147,8 +147,8 @@ static int reach(struct host *h, struct err *e)
 
 	if (h->link && now_ms - h->used_ms > IDLE_MS) {
 		buf_init(&said, 64);
-		if (run_on(h, slice_str(":"), SSH_CONNECT_MS, &(struct drain){&said, -1}, &code,
-			   NULL))
+		if (run_on(h, slice_str(":"), SSH_CONNECT_MS, &(struct ssh_output){&said, -1},
+			   &code, NULL))
 			drop(h);
 		buf_done(&said);
 	}
@@ -186,7 +186,7 @@ int ssh_host_run(const struct conf_node *node, struct slice script, uint64_t tim
 	pthread_mutex_lock(&h->lock);
 	int rc = reach(h, e);
 	if (rc == 0) {
-		rc = run_on(h, script, timeout_ms, &(struct drain){ret_said, out_fd}, ret_code,
+		rc = run_on(h, script, timeout_ms, &(struct ssh_output){ret_said, out_fd}, ret_code,
 			    &why);
 		if (rc)
 			give_up(h, rc, &why, e);

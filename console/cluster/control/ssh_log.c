@@ -58,7 +58,7 @@ static const char failure_script[] =
 	"esac\n";
 
 /* A local copy of a log, which grows with the original. */
-struct follower {
+struct log_follower {
 	struct ssh_place place;
 	char name[LINK_NAME_MAX];
 	struct buf script; /* script to run before tail */
@@ -69,7 +69,7 @@ struct follower {
 
 /* Releases the disk space of data that the reader has read. Waits for a reader that is far
  * behind. */
-static void make_room(struct follower *f)
+static void make_room(struct log_follower *f)
 {
 	const struct timespec moment = {0, 100000000};
 	off_t read_to = lseek(f->fd, 0, SEEK_CUR);
@@ -80,7 +80,7 @@ static void make_room(struct follower *f)
 		nanosleep(&moment, NULL);
 }
 
-static int copy_tail(struct follower *f, struct ssh_link *link, struct err *e)
+static int copy_tail(struct log_follower *f, struct ssh_link *link, struct err *e)
 {
 	char part[16384], command[80];
 	size_t n;
@@ -107,7 +107,7 @@ static int copy_tail(struct follower *f, struct ssh_link *link, struct err *e)
 	return rc;
 }
 
-static void follower_free(struct follower *f)
+static void follower_free(struct log_follower *f)
 {
 	close(f->fd);
 	buf_done(&f->script);
@@ -118,7 +118,7 @@ static void follower_free(struct follower *f)
 static void *follow(void *ctx)
 {
 	const struct timespec again = {AGAIN_MS / 1000, 0};
-	struct follower *f = ctx;
+	struct log_follower *f = ctx;
 	bool told = false;
 
 	for (;;) {
@@ -145,7 +145,7 @@ static void *follow(void *ctx)
 
 static int begin_following(const struct conf_node *node, off_t from, int fd, struct err *e)
 {
-	struct follower *f = calloc(1, sizeof *f);
+	struct log_follower *f = calloc(1, sizeof *f);
 
 	if (!f)
 		return err_set(e, ERR_NOMEM, "no memory to follow a log");

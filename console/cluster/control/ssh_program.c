@@ -16,7 +16,7 @@
 
 #define PART_BYTES (256 * 1024)
 
-struct program {
+struct ssh_program {
 	struct ssh_link link;
 	pid_t pid;
 	int fd;	     /* a socket for its stdin and stdout */
@@ -24,7 +24,7 @@ struct program {
 };
 
 /* Runs /bin/sh on the host, with these quoted arguments; NULL: none. */
-static int begin(struct program *p, const char *arguments, struct err *e)
+static int begin(struct ssh_program *p, const char *arguments, struct err *e)
 {
 	const char *argv[SSH_WORDS_MAX + 16];
 	size_t n = ssh_words(&p->link.place, argv);
@@ -58,7 +58,7 @@ static int begin(struct program *p, const char *arguments, struct err *e)
 }
 
 /* Returns ssh's error output in one line. The last lines are the important ones. */
-static int complain(const struct program *p, struct err *e)
+static int complain(const struct ssh_program *p, struct err *e)
 {
 	char text[400];
 	off_t end = lseek(p->said_fd, 0, SEEK_END), from = end > 399 ? end - 399 : 0;
@@ -85,7 +85,7 @@ static int complain(const struct program *p, struct err *e)
 static int program_read(struct ssh_link *l, void *to, size_t room, uint64_t deadline_ms,
 			size_t *ret_n, struct err *e)
 {
-	struct program *p = (struct program *)l;
+	struct ssh_program *p = (struct ssh_program *)l;
 
 	for (;;) {
 		ssize_t n = recv(p->fd, to, room, MSG_DONTWAIT);
@@ -104,7 +104,7 @@ static int program_read(struct ssh_link *l, void *to, size_t room, uint64_t dead
 static int program_write(struct ssh_link *l, const void *from, size_t size, uint64_t deadline_ms,
 			 struct err *e)
 {
-	struct program *p = (struct program *)l;
+	struct ssh_program *p = (struct ssh_program *)l;
 
 	for (size_t at = 0; at < size;) {
 		ssize_t n = send(p->fd, (const char *)from + at, size - at,
@@ -122,7 +122,7 @@ static int program_write(struct ssh_link *l, const void *from, size_t size, uint
 	return 0;
 }
 
-static void end(struct program *p)
+static void end(struct ssh_program *p)
 {
 	if (p->fd >= 0)
 		close(p->fd);
@@ -135,7 +135,7 @@ static void end(struct program *p)
 		close(p->said_fd);
 }
 
-static int send_file(struct program *p, int fd, struct err *e)
+static int send_file(struct ssh_program *p, int fd, struct err *e)
 {
 	char *part = malloc(PART_BYTES), answer[8];
 	off_t from = 0;
@@ -162,7 +162,7 @@ static int send_file(struct program *p, int fd, struct err *e)
 
 int ssh_link_pipe(const struct ssh_place *place, const char *script, int fd, struct err *e)
 {
-	struct program p = {.link.place = *place, .fd = -1, .said_fd = -1};
+	struct ssh_program p = {.link.place = *place, .fd = -1, .said_fd = -1};
 	struct buf arguments;
 
 	buf_init(&arguments, 65536);
@@ -193,7 +193,7 @@ static int program_put(struct ssh_link *l, int fd, const char *path, struct err 
 
 static void program_free(struct ssh_link *l)
 {
-	end((struct program *)l);
+	end((struct ssh_program *)l);
 	free(l);
 }
 
@@ -203,13 +203,13 @@ static const struct ssh_link_ops program_ops = {program_read, program_write, pro
 int ssh_program_open(struct ssh_link **ret_link, const struct ssh_place *place,
 		     uint64_t deadline_ms, struct err *e)
 {
-	struct program *p = calloc(1, sizeof *p);
+	struct ssh_program *p = calloc(1, sizeof *p);
 	char answer[8];
 	size_t n;
 
 	if (!p)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
-	*p = (struct program){.link = {&program_ops, *place}, .fd = -1, .said_fd = -1};
+	*p = (struct ssh_program){.link = {&program_ops, *place}, .fd = -1, .said_fd = -1};
 	int rc = begin(p, NULL, e);
 	/* The first output of the shell shows that the connection works. */
 	if (rc == 0)

@@ -24,7 +24,7 @@
 #define EVENT_IDS_MAX 100000 /* then all are forgotten, and an event may be shown again */
 #define LIVENESS_KEPT (2 * CONF_NODES_MAX)
 
-struct source {
+struct log_source {
 	const struct conf_node *node;
 	int fd;
 	off_t offset; /* read so far */
@@ -49,9 +49,9 @@ struct liveness_shown {
 struct log_stream {
 	struct log_filter filter;
 	size_t n;
-	struct source **sources;
-	struct source *last; /* source of the last record */
-	json_t *event_ids;   /* set of the administrative events returned so far */
+	struct log_source **sources;
+	struct log_source *last; /* source of the last record */
+	json_t *event_ids;	 /* set of the administrative events returned so far */
 	struct liveness_shown shown[LIVENESS_KEPT]; /* a ring */
 	size_t shown_n;
 };
@@ -111,7 +111,7 @@ int log_stream_add_older(struct log_stream *m, const struct conf_node *node, int
 	int rc = log_stream_add(m, node, take_fd, last_lines, e);
 
 	if (rc == 0) {
-		struct source *s = m->sources[m->n - 1];
+		struct log_source *s = m->sources[m->n - 1];
 		s->older = true;
 		s->offset = s->offset > from ? s->offset : from;
 	}
@@ -121,7 +121,7 @@ int log_stream_add_older(struct log_stream *m, const struct conf_node *node, int
 int log_stream_add(struct log_stream *m, const struct conf_node *node, int take_fd,
 		   uint64_t last_lines, struct err *e)
 {
-	struct source *s = ARRAY_GROW(m->sources, m->n) ? malloc(sizeof *s) : NULL;
+	struct log_source *s = ARRAY_GROW(m->sources, m->n) ? malloc(sizeof *s) : NULL;
 
 	if (!s) {
 		close(take_fd);
@@ -140,7 +140,7 @@ int log_stream_add(struct log_stream *m, const struct conf_node *node, int take_
 }
 
 /* Reads more data into the buffer; false: there is none. */
-static bool fill(struct source *s)
+static bool fill(struct log_source *s)
 {
 	ssize_t n;
 
@@ -161,7 +161,7 @@ static bool fill(struct source *s)
 }
 
 /* Returns the next line, NUL-terminated in place; NULL: there is none yet. */
-static char *next_line(struct source *s, bool following)
+static char *next_line(struct log_source *s, bool following)
 {
 	for (;;) {
 		char *start = s->data + s->at;
@@ -230,7 +230,7 @@ static bool is_event(const struct log_parts *p)
 	       (memcmp(p->part, "event", 5) == 0 || memcmp(p->part, "fault", 5) == 0);
 }
 
-static void split(struct source *s, const char *line, struct log_record *ret_record)
+static void split(struct log_source *s, const char *line, struct log_record *ret_record)
 {
 	struct log_parts p;
 	bool continued = !log_parts_of(line, &p);
@@ -252,7 +252,8 @@ static void split(struct source *s, const char *line, struct log_record *ret_rec
 	memcpy(ret_record->when, s->when, sizeof ret_record->when);
 }
 
-static bool wanted(const struct log_filter *f, const struct source *s, const struct log_record *r)
+static bool wanted(const struct log_filter *f, const struct log_source *s,
+		   const struct log_record *r)
 {
 	if (r->level < f->least || (f->events && !s->event))
 		return false;
@@ -263,7 +264,7 @@ static bool wanted(const struct log_filter *f, const struct source *s, const str
 	return !f->match || regexec(f->match, r->line, 0, NULL, 0) == 0;
 }
 
-static void load_head(struct log_stream *m, struct source *s, bool following)
+static void load_head(struct log_stream *m, struct log_source *s, bool following)
 {
 	while (!s->has_head) {
 		char *line = next_line(s, following);
@@ -276,10 +277,10 @@ static void load_head(struct log_stream *m, struct source *s, bool following)
 
 static bool next_of_all(struct log_stream *m, bool following, struct log_record *ret_record)
 {
-	struct source *first = NULL;
+	struct log_source *first = NULL;
 
 	for (size_t i = 0; i < m->n; i++) {
-		struct source *s = m->sources[i];
+		struct log_source *s = m->sources[i];
 		load_head(m, s, following);
 		if (!s->has_head)
 			continue;
@@ -351,7 +352,7 @@ bool log_stream_stale(struct log_stream *m, const struct conf_node *node, const 
 	struct stat now, then;
 
 	for (size_t i = 0; i < m->n; i++) {
-		struct source *s = m->sources[i];
+		struct log_source *s = m->sources[i];
 		if (s->node != node || s->older)
 			continue;
 		if (stat(path, &now) || fstat(s->fd, &then))
@@ -373,7 +374,7 @@ bool log_stream_stale(struct log_stream *m, const struct conf_node *node, const 
 static off_t given_to(const struct log_stream *m, const struct conf_node *node)
 {
 	for (size_t i = 0; i < m->n; i++) {
-		const struct source *s = m->sources[i];
+		const struct log_source *s = m->sources[i];
 		if (s->node == node && !s->older)
 			return s->offset - (off_t)(s->end - s->at);
 	}
@@ -384,7 +385,7 @@ static off_t given_to(const struct log_stream *m, const struct conf_node *node)
 static void forget_older(struct log_stream *m, const struct conf_node *node)
 {
 	for (size_t i = m->n; i-- > 0;) {
-		struct source *s = m->sources[i];
+		struct log_source *s = m->sources[i];
 		if (s->node != node || !s->older || s->has_head)
 			continue;
 		close(s->fd);

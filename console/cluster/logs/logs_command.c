@@ -74,13 +74,13 @@ static void print_record(const struct cli *cli, const struct log_record *r, int 
 }
 
 /* Keeps the newest lines, if only those are wanted. */
-struct ring {
+struct line_ring {
 	struct log_record *records;
 	char **lines;
 	size_t room, n, next;
 };
 
-static bool ring_put(struct ring *ring, const struct log_record *r)
+static bool ring_put(struct line_ring *ring, const struct log_record *r)
 {
 	char *line = strdup(r->line);
 
@@ -102,7 +102,7 @@ static bool ring_put(struct ring *ring, const struct log_record *r)
 static int print_last(const struct cli *cli, struct log_stream *m, size_t lines, bool following,
 		      int name_width)
 {
-	struct ring ring = {.room = lines};
+	struct line_ring ring = {.room = lines};
 	struct log_record r;
 	int rc = 0;
 

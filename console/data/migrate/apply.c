@@ -14,7 +14,7 @@
 #define STORE_MS 10000 /* for a position that has moved without a change */
 
 /* A database's place in the stream. */
-struct reading {
+struct apply_position {
 	struct position position;
 	uint64_t parts;		/* read of the next transaction */
 	uint64_t applied_parts; /* of that one, before the stream was opened */
@@ -31,13 +31,13 @@ struct log_applier {
 	bool concerned, split; /* the open transaction has changes of ours; some are committed */
 	size_t database;       /* of the last of them */
 	struct destination targets[MIGRATION_DATABASES_MAX];
-	struct reading readings[MIGRATION_DATABASES_MAX];
+	struct apply_position readings[MIGRATION_DATABASES_MAX];
 };
 
 /* Databases that share a binary log share transactions, so one that lags may lack a part. */
 static bool may_lack_part(const struct log_applier *a, size_t database)
 {
-	const struct applied *own = &a->targets[database].applied;
+	const struct applied_position *own = &a->targets[database].applied;
 
 	for (size_t i = 0; !migration_exports(a->m) && i < a->m->databases_n; i++) {
 		if (position_compare(own->position, a->targets[i].applied.position) < 0)
@@ -82,7 +82,7 @@ static void free_relation(void *relation)
 	relation_free(relation);
 }
 
-static void forget_relations(struct reading *r)
+static void forget_relations(struct apply_position *r)
 {
 	tdestroy(r->relations, free_relation);
 	r->relations = NULL;
@@ -111,7 +111,7 @@ static int describe(void *ctx, size_t database, const char *table,
 {
 	struct log_applier *a = ctx;
 	struct destination *d = &a->targets[database];
-	struct reading *r = &a->readings[database];
+	struct apply_position *r = &a->readings[database];
 	struct relation key, *t;
 
 	slice_copy(slice_str(table), key.name, sizeof key.name);
@@ -146,11 +146,11 @@ static int open_stream(struct log_applier *a, struct err *e)
 	a->concerned = a->split = false;
 	row_queue_roll_back(&a->queue, slice_str(""));
 	for (size_t i = 0; i < a->m->databases_n; i++) {
-		const struct applied *applied = &a->targets[i].applied;
+		const struct applied_position *applied = &a->targets[i].applied;
 		from.of[i] = applied->position;
 		forget_relations(&a->readings[i]);
-		a->readings[i] =
-			(struct reading){.position = from.of[i], .applied_parts = applied->parts};
+		a->readings[i] = (struct apply_position){.position = from.of[i],
+							 .applied_parts = applied->parts};
 	}
 	return changes_of(a->m->source)->open(a->m, &from, describe, a, &a->changes, e);
 }
@@ -164,7 +164,7 @@ static int write_queued(struct log_applier *a, size_t n, struct err *e)
 static int take_change(struct log_applier *a, const struct source_change *c, struct err *e)
 {
 	struct destination *d = &a->targets[c->database];
-	struct reading *r = &a->readings[c->database];
+	struct apply_position *r = &a->readings[c->database];
 
 	if (is_held(a, c->database)) {
 		r->overrun = true;
@@ -196,14 +196,14 @@ static int take_commit(struct log_applier *a, struct source_change *c, struct er
 	uint64_t moved = 0;
 
 	for (size_t i = 0; i < a->m->databases_n; i++) {
-		struct reading *r = &a->readings[i];
+		struct apply_position *r = &a->readings[i];
 		if (!(c->databases >> i & 1) || position_compare(c->position, r->position) <= 0)
 			continue;
 		if (is_held(a, i)) {
 			r->overrun = true;
 			continue;
 		}
-		*r = (struct reading){.position = c->position, .relations = r->relations};
+		*r = (struct apply_position){.position = c->position, .relations = r->relations};
 		moved |= UINT64_C(1) << i;
 	}
 	a->status.transactions += a->concerned;

@@ -52,7 +52,8 @@ int destination_open(struct destination *d, const struct migration *m, size_t da
 	return remote_run(&d->remote, e, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
 }
 
-static int put_bookmark(struct destination *d, const struct applied *applied, struct err *e)
+static int put_bookmark(struct destination *d, const struct applied_position *applied,
+			struct err *e)
 {
 	struct buf sql;
 
@@ -205,9 +206,9 @@ void row_queue_forget_savepoints(struct row_queue *q)
 struct row_writer {
 	const struct row_queue *q;
 	struct destination *d;
-	bool singly;		/* each row has its own statement, so that an error names it */
-	struct applied applied; /* after the script */
-	uint64_t began_ms;	/* 0: no transaction is open */
+	bool singly; /* each row has its own statement, so that an error names it */
+	struct applied_position applied; /* after the script */
+	uint64_t began_ms;		 /* 0: no transaction is open */
 	struct buf script;
 	/* The first row of each statement, or NULL. A row adds at most three statements. */
 	const struct queued_change *rows[SCRIPT_STATEMENTS + 3];
@@ -330,7 +331,7 @@ static int write_database(struct row_writer *w, size_t database, size_t *next, s
 		if (c->kind == QUEUED_COMMIT && w->singly && send_script(w, e))
 			return e->code;
 		if (c->kind == QUEUED_COMMIT)
-			w->applied = (struct applied){.position = c->position};
+			w->applied = (struct applied_position){.position = c->position};
 		else if (write_row(w, c, e))
 			return e->code;
 		if (w->began_ms && clock_mono_ms() - w->began_ms > limit_ms) {

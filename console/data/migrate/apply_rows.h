@@ -16,8 +16,8 @@ struct destination {
 	const struct migration *m;
 	const char *name;
 	struct remote remote;
-	struct applied stored;	/* in its bookmark */
-	struct applied applied; /* the same, or later by transactions of other databases */
+	struct applied_position stored;	 /* in its bookmark */
+	struct applied_position applied; /* the same, or later by transactions of other databases */
 	uint64_t stored_ms;
 	bool lax, checks_foreign_keys; /* of the session */
 };

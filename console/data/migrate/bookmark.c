@@ -91,7 +91,7 @@ int bookmark_set_verified(struct remote *r, const char *database, struct positio
 		own.stamp);
 }
 
-void bookmark_put_applied(const char *token, const struct applied *a, struct buf *b)
+void bookmark_put_applied(const char *token, const struct applied_position *a, struct buf *b)
 {
 	remote_format(b,
 		      "UPDATE %N SET log_file = %U, log_offset = %U, log_stamp = %U, parts = %U, "

@@ -11,7 +11,7 @@
 enum migration_phase { MIGRATION_NONE, MIGRATION_COPYING, MIGRATION_COPIED, MIGRATION_CUT_OVER };
 
 /* How far the source's log is applied. */
-struct applied {
+struct applied_position {
 	struct position position;
 	uint64_t parts; /* this database's changes of the next transaction that are applied too */
 	/* Not 0: the next change is one of the schema, and may have been made. The value tells. */
@@ -22,7 +22,7 @@ struct bookmark {
 	enum migration_phase phase;
 	char source[MIGRATION_IDENTITY_SIZE];
 	char target[MIGRATION_IDENTITY_SIZE]; /* at the cutover; a restored copy has another */
-	struct applied applied;
+	struct applied_position applied;
 	struct position verified;     /* where both sides were last equal; all zero: nowhere */
 	struct position verified_own; /* a server's own log at that time, if it is the target */
 	struct position opened;	      /* the end of the target's own log at the cutover */
@@ -46,7 +46,7 @@ int bookmark_set_verified(struct remote *r, const char *database, struct positio
 
 /* Appends an UPDATE for the selected database. It matches a row only if `token` is the owner's;
  * otherwise its transaction must not commit. */
-void bookmark_put_applied(const char *token, const struct applied *a, struct buf *b);
+void bookmark_put_applied(const char *token, const struct applied_position *a, struct buf *b);
 
 /* "binary log 12 at 4711" or "log entry 815". */
 struct position_text {

@@ -15,7 +15,7 @@
 #define VALUE_BYTES_MAX (REMOTE_SQL_BYTES_MAX / 2)
 #define LINE_MS 10000
 
-struct copy {
+struct migrate_copy {
 	const struct migration *m;
 	struct copy_source source;
 	struct copy_target target;
@@ -30,7 +30,7 @@ struct copy {
 
 static void show_progress(void *ctx)
 {
-	struct copy *c = ctx;
+	struct migrate_copy *c = ctx;
 	uint64_t now_ms = clock_mono_ms();
 	double done = (double)c->work_done, seconds = (double)(now_ms - c->start_ms + 1) / 1000;
 	char left[16] = "", line[160];
@@ -54,14 +54,15 @@ static void show_progress(void *ctx)
 }
 
 /* The part of the definition with the keys that are added after the rows. */
-static struct slice late_keys(const struct copy *c, const struct source_table *t, struct buf *alter)
+static struct slice late_keys(const struct migrate_copy *c, const struct source_table *t,
+			      struct buf *alter)
 {
 	if (migration_exports(c->m) || t->rows < LATE_KEYS_ROWS)
 		return slice_of(t->object->sql, 0);
 	return dictionary_text_last_keys(t->object, alter);
 }
 
-static int create_table(struct copy *c, const struct source_table *t, struct err *e)
+static int create_table(struct migrate_copy *c, const struct source_table *t, struct err *e)
 {
 	struct slice keys = late_keys(c, t, NULL);
 	struct stored_object o = *t->object;
@@ -111,7 +112,7 @@ static int check_value(const struct relation_column *c, struct slice value, stru
 		c->name);
 }
 
-static int pass_rows(struct copy *c, struct remote *from, void *result, struct slice *row,
+static int pass_rows(struct migrate_copy *c, struct remote *from, void *result, struct slice *row,
 		     struct err *e)
 {
 	const struct relation *t = c->table->relation;
@@ -135,7 +136,7 @@ static int pass_rows(struct copy *c, struct remote *from, void *result, struct s
 	return remote_failed(from, e);
 }
 
-static int copy_rows(struct copy *c, struct remote *from, struct err *e)
+static int copy_rows(struct migrate_copy *c, struct remote *from, struct err *e)
 {
 	const struct relation *t = c->table->relation;
 	struct slice *row = calloc(t->columns_n, sizeof *row);
@@ -166,7 +167,7 @@ static int copy_rows(struct copy *c, struct remote *from, struct err *e)
 }
 
 /* Closes the connection that these tables need, which releases their locks. */
-static int copy_tables(struct copy *c, bool locked, struct err *e)
+static int copy_tables(struct migrate_copy *c, bool locked, struct err *e)
 {
 	struct remote *from = locked ? &c->source.locker : &c->source.reader;
 
@@ -189,7 +190,7 @@ static int copy_tables(struct copy *c, bool locked, struct err *e)
 	return 0;
 }
 
-static int add_keys(struct copy *c, const struct source_table *t, struct err *e)
+static int add_keys(struct migrate_copy *c, const struct source_table *t, struct err *e)
 {
 	struct buf alter;
 	int rc = 0;
@@ -205,7 +206,7 @@ static int add_keys(struct copy *c, const struct source_table *t, struct err *e)
 }
 
 /* A routine's variables have the collation that its database had when it was created. */
-static int complete_database(struct copy *c, const struct source_database *d, struct err *e)
+static int complete_database(struct migrate_copy *c, const struct source_database *d, struct err *e)
 {
 	const char *collation = "";
 
@@ -228,7 +229,7 @@ static int complete_database(struct copy *c, const struct source_database *d, st
 	return copy_target_finish(&c->target, &d->objects, e);
 }
 
-static int run(struct copy *c, struct err *e)
+static int run(struct migrate_copy *c, struct err *e)
 {
 	progress_step(c->m->progress, "Taking a snapshot");
 	if (copy_target_open(&c->target, e) || copy_source_open(&c->source, c->m, e))
@@ -253,7 +254,7 @@ static int run(struct copy *c, struct err *e)
 
 int copy_databases(const struct migration *m, struct copy_result *ret_result, struct err *e)
 {
-	struct copy c = {.m = m, .activity = "Copying rows"};
+	struct migrate_copy c = {.m = m, .activity = "Copying rows"};
 
 	c.target = (struct copy_target){.m = m, .waiting = show_progress, .ctx = &c};
 	int rc = run(&c, e);

@@ -12,7 +12,7 @@
 #define PAUSE_US 100000
 #define ANY_NODE 0
 
-struct attempt {
+struct login_attempt {
 	struct cli *cli;
 	struct slice database;
 	uint32_t timeout_ms;
@@ -57,7 +57,7 @@ static int find_address(const struct cluster_conf *conf, const json_t *login,
 	return 0;
 }
 
-static int enter(const struct attempt *t, const json_t *login, struct err *e)
+static int enter(const struct login_attempt *t, const json_t *login, struct err *e)
 {
 	struct mysql_address a;
 	int rc = find_address(t->cli->conf, login, &a, e);
@@ -82,7 +82,8 @@ static int enter(const struct attempt *t, const json_t *login, struct err *e)
 	return e->code = ERR_UNREACHABLE; /* RPC_LOGIN has checked all that is permanent */
 }
 
-static int try_node(const struct attempt *t, uint32_t node, bool prefers_leader, struct err *e)
+static int try_node(const struct login_attempt *t, uint32_t node, bool prefers_leader,
+		    struct err *e)
 {
 	json_t *login;
 	int rc = client_call_json(t->cli->client, node, RPC_LOGIN, t->database, ASK_MS, &login, e);
@@ -102,7 +103,7 @@ static int try_node(const struct attempt *t, uint32_t node, bool prefers_leader,
 }
 
 /* The reason of a node that has responded says more than the silence of another. */
-static int try_all(const struct attempt *t, struct err *e)
+static int try_all(const struct login_attempt *t, struct err *e)
 {
 	const struct cluster_conf *conf = t->cli->conf;
 	struct err failed = {0};
@@ -124,7 +125,8 @@ static int try_all(const struct attempt *t, struct err *e)
 int login_to_cluster(struct cli *cli, const char *database, uint32_t timeout_ms,
 		     struct mysql_link *ret_link, struct err *e)
 {
-	const struct attempt t = {cli, slice_str(database ? database : ""), timeout_ms, ret_link};
+	const struct login_attempt t = {cli, slice_str(database ? database : ""), timeout_ms,
+					ret_link};
 	uint64_t until_ms = clock_mono_ms() + STARTING_MS;
 	int rc;
 

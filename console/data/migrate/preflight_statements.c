@@ -22,7 +22,7 @@ enum {
 	NO_SUCH_ROUTINE = 1305,
 };
 
-struct program {
+struct stored_program {
 	struct preflight *p;
 	const char *database;
 	const struct stored_object *object;
@@ -73,7 +73,7 @@ static bool declares(const struct ast *x, struct slice name)
 	return false;
 }
 
-static bool is_variable(const struct program *g, const struct ast *column)
+static bool is_variable(const struct stored_program *g, const struct ast *column)
 {
 	const struct ast *row = column->first;
 
@@ -84,7 +84,7 @@ static bool is_variable(const struct program *g, const struct ast *column)
 }
 
 /* The first node after g->copied that only a program can have. Children need not be in order. */
-static const struct ast *next_local(const struct program *g, const struct ast *x)
+static const struct ast *next_local(const struct stored_program *g, const struct ast *x)
 {
 	const struct ast *first = NULL;
 
@@ -107,7 +107,8 @@ static void note_unchecked(struct preflight *p)
 		      "and those on temporary tables");
 }
 
-static int check_part(struct program *g, const char *prefix, const struct ast *x, struct err *e)
+static int check_part(struct stored_program *g, const char *prefix, const struct ast *x,
+		      struct err *e)
 {
 	const char *text = g->object->sql;
 
@@ -134,7 +135,7 @@ static int check_part(struct program *g, const char *prefix, const struct ast *x
 	return 0;
 }
 
-static int check_program(struct program *g, const struct ast *x, struct err *e)
+static int check_program(struct stored_program *g, const struct ast *x, struct err *e)
 {
 	switch (x->kind) {
 	case AST_SELECT:
@@ -171,7 +172,7 @@ static int check_program(struct program *g, const struct ast *x, struct err *e)
 	return 0;
 }
 
-static void find_other_databases(const struct program *g, const struct ast *x)
+static void find_other_databases(const struct stored_program *g, const struct ast *x)
 {
 	bool names_object = x->kind == AST_TABLE || x->kind == AST_CALL || x->kind == AST_INVOKE;
 	const struct ast *in = names_object ? ast_find(x, AST_QUALIFIER) : NULL;
@@ -186,7 +187,7 @@ static void find_other_databases(const struct program *g, const struct ast *x)
 }
 
 /* An event's tree lacks its body, so that is read as a procedure's. */
-static int check_event(const struct program *g, struct err *e)
+static int check_event(const struct stored_program *g, struct err *e)
 {
 	struct stored_object procedure = *g->object;
 
@@ -208,7 +209,7 @@ int preflight_body(struct preflight *p, const char *database, const struct store
 	int rc = 0;
 
 	if (parse_statement(slice_str(o->sql), &options, &at, &memory, &tree, e) == 1) {
-		struct program g = {.p = p, .database = database, .object = o, .tree = tree};
+		struct stored_program g = {.p = p, .database = database, .object = o, .tree = tree};
 		buf_init(&g.sql, REMOTE_SQL_BYTES_MAX);
 		find_other_databases(&g, tree);
 		rc = tree->kind == AST_EVENT ? check_event(&g, e) : check_program(&g, tree, e);

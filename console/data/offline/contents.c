@@ -19,7 +19,7 @@ static uint64_t id_of(struct slice bytes, uint64_t seed)
 	return XXH64(bytes.p, bytes.n, seed) >> 1 | 1;
 }
 
-static void note_damage(struct contents *c, json_t *take_text)
+static void note_damage(struct queue_contents *c, json_t *take_text)
 {
 	c->transactions.failed |= json_array_append_new(c->damage, take_text) != 0;
 }
@@ -32,7 +32,7 @@ static struct queued blank(uint64_t number)
 			       .answer = slice_of(&no_answer, 1)};
 }
 
-static void add(struct contents *c, struct queued t)
+static void add(struct queue_contents *c, struct queued t)
 {
 	while (++c->last < t.number && buf_ok(&c->transactions)) {
 		const struct queued missing = blank(c->last);
@@ -49,7 +49,7 @@ static void add(struct contents *c, struct queued t)
 
 /* --- queue files --- */
 
-static int add_frame(struct contents *c, struct slice body, size_t offset, struct err *e)
+static int add_frame(struct queue_contents *c, struct slice body, size_t offset, struct err *e)
 {
 	struct rd r = rd_of(body);
 	struct queued t;
@@ -68,7 +68,7 @@ static int add_frame(struct contents *c, struct slice body, size_t offset, struc
 		       : err_set(e, ERR_CORRUPT, "a transaction at byte %zu is malformed", offset);
 }
 
-static int parse_frames(struct contents *c, struct slice file, struct err *e)
+static int parse_frames(struct queue_contents *c, struct slice file, struct err *e)
 {
 	struct slice body = queue_frame_at(file, 0);
 	size_t end = body.n ? QUEUE_FRAME_HEAD_BYTES + body.n : 1;
@@ -156,7 +156,7 @@ static bool put_change(struct buf *b, struct buf *previous, const json_t *line)
 }
 
 /* The lines have neither the user's privileges nor the state that the replica had. */
-static void add_lines(struct contents *c, const json_t *line, struct buf *changes)
+static void add_lines(struct queue_contents *c, const json_t *line, struct buf *changes)
 {
 	struct queued t = blank(json_field_count(line, "transaction"));
 
@@ -172,7 +172,7 @@ static void add_lines(struct contents *c, const json_t *line, struct buf *change
 }
 
 /* A bad line may belong to the transaction before or after it, so it is not skipped. */
-static int parse_lines(struct contents *c, struct slice file, struct err *e)
+static int parse_lines(struct queue_contents *c, struct slice file, struct err *e)
 {
 	struct buf changes, heading;
 	json_t *previous = NULL;
@@ -205,12 +205,12 @@ static int parse_lines(struct contents *c, struct slice file, struct err *e)
 			    lines);
 }
 
-int contents_parse(struct contents *c, const char *name, struct slice file, struct err *e)
+int contents_parse(struct queue_contents *c, const char *name, struct slice file, struct err *e)
 {
 	bool is_lines = slice_begins(file, "{\"");
 	const char *dash = strrchr(name, '-');
 
-	*c = (struct contents){.damage = json_array()};
+	*c = (struct queue_contents){.damage = json_array()};
 	buf_init(&c->transactions, CONTENTS_BYTES_MAX);
 	if (is_lines && dash)
 		slice_copy(slice_of(name, (size_t)(dash - name)), c->namespace,
@@ -223,7 +223,7 @@ int contents_parse(struct contents *c, const char *name, struct slice file, stru
 	return buf_ok(&c->transactions) ? 0 : err_set(e, ERR_NOMEM, "no memory for the queue");
 }
 
-int contents_doubt_before(struct contents *c, uint64_t number, struct err *e)
+int contents_doubt_before(struct queue_contents *c, uint64_t number, struct err *e)
 {
 	struct buf old = c->transactions;
 	struct queued t;
@@ -238,7 +238,7 @@ int contents_doubt_before(struct contents *c, uint64_t number, struct err *e)
 	return buf_ok(&c->transactions) ? 0 : err_set(e, ERR_NOMEM, "no memory for the queue");
 }
 
-void contents_done(struct contents *c)
+void contents_done(struct queue_contents *c)
 {
 	buf_done(&c->transactions);
 	json_decref(c->damage);

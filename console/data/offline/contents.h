@@ -18,7 +18,7 @@
 
 #define CONTENTS_BYTES_MAX (UINT64_C(4) << 30)
 
-struct contents {
+struct queue_contents {
 	uint64_t queue;
 	uint32_t node;			   /* 0: unknown */
 	char namespace[SQL_NAMESPACE_MAX]; /* "": unknown */
@@ -30,9 +30,9 @@ struct contents {
 };
 
 /* `name` is that of the queue or its file. Call contents_done() also after a failure. */
-int contents_parse(struct contents *c, const char *name, struct slice file, struct err *e);
+int contents_parse(struct queue_contents *c, const char *name, struct slice file, struct err *e);
 /* Makes the leader list the transactions before this number instead of applying them. */
-int contents_doubt_before(struct contents *c, uint64_t number, struct err *e);
-void contents_done(struct contents *c);
+int contents_doubt_before(struct queue_contents *c, uint64_t number, struct err *e);
+void contents_done(struct queue_contents *c);
 
 #endif

@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 /* The queue that the arguments name. */
-struct source {
+struct queue_source {
 	uint32_t node; /* 0: it is a file */
 	char node_name[LINK_NAME_MAX];
 	char title[256];
 	bool is_live;
 	int64_t ahead_us;
-	struct contents contents;
+	struct queue_contents contents;
 };
 
 static int no_member(const char *word, struct err *e)
@@ -35,7 +35,7 @@ static const json_t *current_member(const json_t *list, const char *word)
 	return strcmp(json_field_text(m, "role"), "removed") == 0 ? NULL : m;
 }
 
-static int find_queue(struct cli *cli, struct source *s, struct err *e)
+static int find_queue(struct cli *cli, struct queue_source *s, struct err *e)
 {
 	json_t *list, *q;
 	bool found = false;
@@ -67,7 +67,7 @@ static int find_queue(struct cli *cli, struct source *s, struct err *e)
 }
 
 /* For JSON lines, it reads the queue file beside them if there is one. */
-static int read_file(const char *path, struct source *s, struct err *e)
+static int read_file(const char *path, struct queue_source *s, struct err *e)
 {
 	const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
 	char beside[PATH_MAX] = "";
@@ -91,7 +91,7 @@ static int read_file(const char *path, struct source *s, struct err *e)
 	return rc;
 }
 
-static int read_source(struct cli *cli, struct source *s, struct err *e)
+static int read_source(struct cli *cli, struct queue_source *s, struct err *e)
 {
 	if (cli->argc != (cli_given(cli, "file") ? 0 : 2))
 		return err_set(e, ERR_INVALID, "give either NODE and QUEUE, or --file");
@@ -102,9 +102,9 @@ static int read_source(struct cli *cli, struct source *s, struct err *e)
 	return queues_read(cli, s->node, cli->argv[1], &s->contents, e);
 }
 
-static int with_source(struct cli *cli, int (*run)(struct cli *cli, struct source *s))
+static int with_source(struct cli *cli, int (*run)(struct cli *cli, struct queue_source *s))
 {
-	struct source s = {0};
+	struct queue_source s = {0};
 	struct err e = {0};
 	int code = read_source(cli, &s, &e) ? cli_fail(cli, &e) : EXIT_DONE;
 	size_t damaged = code ? 0 : json_array_size(s.contents.damage);
@@ -130,7 +130,7 @@ static void time_cell(struct table *t, uint64_t time_us)
 
 static void describe_set_aside(struct cli *cli, uint32_t node, json_t *q)
 {
-	struct contents c = {0};
+	struct queue_contents c = {0};
 	struct err e = {0};
 
 	if (queues_read(cli, node, json_field_text(q, "queue"), &c, &e))
@@ -225,7 +225,7 @@ static int run_list(struct cli *cli)
 
 /* --- show --- */
 
-static void put_json(struct buf *b, const struct contents *c)
+static void put_json(struct buf *b, const struct queue_contents *c)
 {
 	struct rd r = rd_of(buf_slice(&c->transactions));
 	size_t n = 0;
@@ -263,7 +263,7 @@ static void row_cell(struct table *t, struct buf *b, const struct row_change *ch
 	buf_cut(b, 0);
 }
 
-static void print_changes(const struct cli *cli, const struct contents *c, struct buf *b)
+static void print_changes(const struct cli *cli, const struct queue_contents *c, struct buf *b)
 {
 	static const struct column columns[] = {
 		{"transaction", "TRANSACTION", ALIGN_RIGHT},
@@ -294,7 +294,7 @@ static void print_changes(const struct cli *cli, const struct contents *c, struc
 	table_free(out);
 }
 
-static int show(struct cli *cli, struct source *s)
+static int show(struct cli *cli, struct queue_source *s)
 {
 	struct err e = {0};
 	struct buf b;
@@ -318,7 +318,7 @@ static int run_show(struct cli *cli)
 
 /* --- merge, discard --- */
 
-static int apply_from(const struct cli *cli, struct source *s, struct err *e)
+static int apply_from(const struct cli *cli, struct queue_source *s, struct err *e)
 {
 	int64_t from;
 
@@ -332,18 +332,18 @@ static int apply_from(const struct cli *cli, struct source *s, struct err *e)
 	return contents_doubt_before(&s->contents, (uint64_t)from, e);
 }
 
-static int prepare(struct cli *cli, struct source *s, struct sending *to, struct err *e)
+static int prepare(struct cli *cli, struct queue_source *s, struct queue_sending *to, struct err *e)
 {
-	struct contents *c = &s->contents;
+	struct queue_contents *c = &s->contents;
 	json_t *list;
 
-	*to = (struct sending){.contents = c,
-			       .node_name = s->node_name,
-			       .ahead_us = s->ahead_us,
-			       .is_live = s->is_live,
-			       .trusts_namespace = c->is_doubtful || cli_given(cli, "from"),
-			       .namespace = cli_given(cli, "into") ? cli_text(cli, "into")
-								   : c->namespace};
+	*to = (struct queue_sending){.contents = c,
+				     .node_name = s->node_name,
+				     .ahead_us = s->ahead_us,
+				     .is_live = s->is_live,
+				     .trusts_namespace = c->is_doubtful || cli_given(cli, "from"),
+				     .namespace = cli_given(cli, "into") ? cli_text(cli, "into")
+									 : c->namespace};
 	if (!to->namespace[0])
 		return err_set(e, ERR_INVALID,
 			       "the queue's namespace is unknown; name it with --into");
@@ -371,9 +371,9 @@ static int prepare(struct cli *cli, struct source *s, struct sending *to, struct
 	return send_prepare(cli, to, e);
 }
 
-static void print_merged(const struct cli *cli, const struct sending *to, const char *counts)
+static void print_merged(const struct cli *cli, const struct queue_sending *to, const char *counts)
 {
-	const struct contents *c = to->contents;
+	const struct queue_contents *c = to->contents;
 
 	if (cli->output == OUTPUT_JSON)
 		output_json(stdout,
@@ -389,11 +389,11 @@ static void print_merged(const struct cli *cli, const struct sending *to, const 
 		printf("%s: %s\n", to->namespace, counts);
 }
 
-static int merge(struct cli *cli, struct source *s)
+static int merge(struct cli *cli, struct queue_source *s)
 {
 	bool removes = s->node && !s->is_live && !json_array_size(s->contents.damage);
 	char what[512], counts[160];
-	struct sending to;
+	struct queue_sending to;
 	struct err e = {0};
 
 	if (prepare(cli, s, &to, &e))
@@ -438,7 +438,7 @@ static int run_merge(struct cli *cli)
 
 static int run_discard(struct cli *cli)
 {
-	struct source s = {0};
+	struct queue_source s = {0};
 	struct err e = {0};
 
 	if (find_queue(cli, &s, &e))

@@ -41,7 +41,7 @@ static int call(struct cli *cli, uint32_t node, json_t *take_request, struct buf
 	return rc;
 }
 
-int queues_read(struct cli *cli, uint32_t node, const char *queue, struct contents *c,
+int queues_read(struct cli *cli, uint32_t node, const char *queue, struct queue_contents *c,
 		struct err *e)
 {
 	struct buf file;

@@ -11,7 +11,7 @@
 bool queues_is_replica(const json_t *member);
 
 int queues_list(struct cli *cli, uint32_t node, json_t **ret_response, struct err *e);
-int queues_read(struct cli *cli, uint32_t node, const char *queue, struct contents *c,
+int queues_read(struct cli *cli, uint32_t node, const char *queue, struct queue_contents *c,
 		struct err *e);
 int queues_remove(struct cli *cli, uint32_t node, const char *queue, bool merged, struct err *e);
 

@@ -13,9 +13,9 @@
 #define BATCH_BYTES (128u << 10)
 #define ASK_MS 2000
 
-static bool is_own(const struct sending *s, uint64_t ns, uint64_t origin)
+static bool is_own(const struct queue_sending *s, uint64_t ns, uint64_t origin)
 {
-	const struct contents *c = s->contents;
+	const struct queue_contents *c = s->contents;
 
 	return strcasecmp(c->namespace, s->namespace) == 0 && (c->ns ? c->ns == ns : s->is_live) &&
 	       (!c->origin || !origin || c->origin == origin);
@@ -35,7 +35,7 @@ static struct slice next_batch(struct rd r, size_t bytes_max, bool *ret_counts)
 	return batch;
 }
 
-static int send_batch(struct caller *k, const struct sending *s, struct slice batch,
+static int send_batch(struct caller *k, const struct queue_sending *s, struct slice batch,
 		      struct sql_result *ret_result, struct err *e)
 {
 	const struct value params[MERGE_PARAMS_MAX] = {
@@ -65,7 +65,7 @@ static int send_batch(struct caller *k, const struct sending *s, struct slice ba
 }
 
 /* Release 0.4.0 merged into any namespace, so an upgraded cluster only warns. */
-static int trust_or_refuse(struct cli *cli, struct sending *s, struct err *e)
+static int trust_or_refuse(struct cli *cli, struct queue_sending *s, struct err *e)
 {
 	static const char doubt[] =
 		"is neither the queue's namespace nor restored from a backup, so its data may "
@@ -89,7 +89,7 @@ static int trust_or_refuse(struct cli *cli, struct sending *s, struct err *e)
 }
 
 /* Only the leader knows whether the namespace was restored. An empty batch changes nothing. */
-static int check_restored(struct cli *cli, struct sending *s, struct err *e)
+static int check_restored(struct cli *cli, struct queue_sending *s, struct err *e)
 {
 	struct sql_result result;
 	struct caller *k;
@@ -101,7 +101,7 @@ static int check_restored(struct cli *cli, struct sending *s, struct err *e)
 	return rc == ERR_NOT_FOUND ? trust_or_refuse(cli, s, e) : rc;
 }
 
-int send_prepare(struct cli *cli, struct sending *s, struct err *e)
+int send_prepare(struct cli *cli, struct queue_sending *s, struct err *e)
 {
 	uint32_t leader = cluster_ask_leader(cli, 0, ASK_MS);
 	json_t *all, *one;
@@ -134,7 +134,7 @@ int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 								     : check_restored(cli, s, e);
 }
 
-static int send_with(struct caller *k, struct sending *s, struct err *e)
+static int send_with(struct caller *k, struct queue_sending *s, struct err *e)
 {
 	struct rd rest = rd_of(buf_slice(&s->contents->transactions));
 	size_t bytes_max = BATCH_BYTES;
@@ -166,7 +166,7 @@ static int send_with(struct caller *k, struct sending *s, struct err *e)
 	return 0;
 }
 
-int send_all(struct cli *cli, struct sending *s, struct err *e)
+int send_all(struct cli *cli, struct queue_sending *s, struct err *e)
 {
 	struct caller *k;
 

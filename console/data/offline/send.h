@@ -12,8 +12,8 @@
 #include "console/cli/command.h"
 #include "console/data/offline/contents.h"
 
-struct sending {
-	const struct contents *contents;
+struct queue_sending {
+	const struct queue_contents *contents;
 	const char *node_name, *namespace;
 	int64_t ahead_us; /* of the replica's clock */
 	bool is_live;
@@ -25,7 +25,7 @@ struct sending {
 
 /* Sets `ns`, and trusts the queue's own namespace. ERR_REFUSED: there is no such namespace, it
  * does not merge, or it may have some of the transactions without a record of them. */
-int send_prepare(struct cli *cli, struct sending *s, struct err *e);
-int send_all(struct cli *cli, struct sending *s, struct err *e);
+int send_prepare(struct cli *cli, struct queue_sending *s, struct err *e);
+int send_all(struct cli *cli, struct queue_sending *s, struct err *e);
 
 #endif

@@ -29,7 +29,8 @@ static bool is_valid_name(const char *name)
 	return valid;
 }
 
-static int count_rows(sqlite3 *db, const struct layout *l, struct database *f, struct err *e)
+static int count_rows(sqlite3 *db, const struct layout *l, struct rebuild_database *f,
+		      struct err *e)
 {
 	int rc = 0;
 
@@ -46,7 +47,7 @@ static int count_rows(sqlite3 *db, const struct layout *l, struct database *f, s
 	return rc;
 }
 
-static int hash_file(struct database *f, struct err *e)
+static int hash_file(struct rebuild_database *f, struct err *e)
 {
 	uint8_t piece[65536];
 	XXH3_state_t *state = XXH3_createState();
@@ -68,7 +69,7 @@ static int hash_file(struct database *f, struct err *e)
 }
 
 /* Returns 1 if the file can be installed, 0 if not, or an error. */
-static int examine(struct database *f, bool check, struct err *e)
+static int examine(struct rebuild_database *f, bool check, struct err *e)
 {
 	struct layout l = {0};
 	sqlite3 *db = NULL;
@@ -98,7 +99,7 @@ static int examine(struct database *f, bool check, struct err *e)
 
 int databases_add(struct databases *d, const char *path, bool check, struct err *e)
 {
-	struct database f = {.path = path};
+	struct rebuild_database f = {.path = path};
 	int rc = examine(&f, check, e);
 
 	if (rc <= 0)
@@ -116,7 +117,7 @@ void databases_done(struct databases *d)
 	*d = (struct databases){0};
 }
 
-const struct database *databases_find(const struct databases *d, const char *path)
+const struct rebuild_database *databases_find(const struct databases *d, const char *path)
 {
 	for (size_t i = 0; i < d->n; i++) {
 		if (strcmp(d->at[i].path, path) == 0)

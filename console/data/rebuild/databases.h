@@ -7,7 +7,7 @@
 
 #include "console/data/backup/stamp.h"
 
-struct database {
+struct rebuild_database {
 	const char *path;
 	struct stamp stamp;
 	uint64_t id; /* of its namespace in the new cluster */
@@ -16,7 +16,7 @@ struct database {
 };
 
 struct databases {
-	struct database *at;
+	struct rebuild_database *at;
 	size_t n, besides_main;
 };
 
@@ -27,6 +27,6 @@ int databases_add(struct databases *d, const char *path, bool check, struct err 
 void databases_done(struct databases *d);
 
 /* NULL if that file was left out. */
-const struct database *databases_find(const struct databases *d, const char *path);
+const struct rebuild_database *databases_find(const struct databases *d, const char *path);
 
 #endif

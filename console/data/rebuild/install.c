@@ -15,7 +15,7 @@
 
 struct install {
 	const struct node_set *set;
-	struct worker {
+	struct install_worker {
 		const struct install *install;
 		struct founder founder;
 		pthread_t thread;
@@ -30,7 +30,7 @@ struct install {
 
 static void *act(void *ctx)
 {
-	struct worker *w = ctx;
+	struct install_worker *w = ctx;
 	const struct install *s = w->install;
 	const char *movable = w == s->workers ? s->movable : NULL;
 
@@ -48,13 +48,13 @@ static int on_all(struct install *s, const char *step, struct err *e)
 		return rc;
 	s->step = step;
 	for (uint32_t i = 0; i < s->set->n; i++) {
-		struct worker *w = &s->workers[i];
+		struct install_worker *w = &s->workers[i];
 		w->install = s;
 		w->founder.node = s->set->nodes[i];
 		w->has_thread = control_thread(act, w, &w->thread) == 0;
 	}
 	for (uint32_t i = 0; i < s->set->n; i++) {
-		struct worker *w = &s->workers[i];
+		struct install_worker *w = &s->workers[i];
 		if (w->has_thread)
 			pthread_join(w->thread, NULL);
 		else
@@ -75,7 +75,7 @@ static int put(struct install *s, int fd, const char *movable, const char *name,
 	return rc;
 }
 
-static int put_database(struct install *s, const struct database *f, bool movable, int list,
+static int put_database(struct install *s, const struct rebuild_database *f, bool movable, int list,
 			struct err *e)
 {
 	const char *options = f->stamp.options;

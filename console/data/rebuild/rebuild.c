@@ -23,15 +23,15 @@
 #define FEATURES_MS 30000
 #define ID_SIZE 17
 
-struct nodes {
+struct rebuild_nodes {
 	struct node_set all, founders, remote;
 	bool installable; /* all founders are local or reached over ssh */
 	bool startable;
 };
 
-static void sort_nodes(const struct cluster_conf *conf, struct nodes *ret)
+static void sort_nodes(const struct cluster_conf *conf, struct rebuild_nodes *ret)
 {
-	*ret = (struct nodes){.installable = true, .startable = true};
+	*ret = (struct rebuild_nodes){.installable = true, .startable = true};
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		const struct conf_node *node = &conf->nodes[i];
 		ret->all.nodes[ret->all.n++] = node;
@@ -55,7 +55,8 @@ static bool is_untouched(const struct cluster_conf *conf, const struct conf_node
 }
 
 /* Sets r->is_new. A host that cannot be asked is an error only if the cluster seems to be new. */
-static int check_new(struct rebuild *r, const struct nodes *n, bool unfinished, struct err *e)
+static int check_new(struct rebuild *r, const struct rebuild_nodes *n, bool unfinished,
+		     struct err *e)
 {
 	int failure = 0;
 
@@ -85,7 +86,7 @@ static void identify(const struct databases *d, char ret_id[ID_SIZE])
 
 	/* Not by the digests: each download of the same data has another time in its stamp. */
 	for (size_t i = 0; i < d->n; i++) {
-		const struct database *f = &d->at[i];
+		const struct rebuild_database *f = &d->at[i];
 		const uint64_t numbers[] = {f->stamp.incarnation, f->stamp.seq, f->rows, f->bytes};
 		hash = XXH64(numbers, sizeof numbers, hash);
 		hash = XXH64(f->stamp.namespace, strlen(f->stamp.namespace), hash);
@@ -168,7 +169,7 @@ static int start(struct cli *cli, const struct node_set *all, struct err *e)
 	return await_ready(cli, e);
 }
 
-static int prepare(struct rebuild *r, const struct nodes *n, struct err *e)
+static int prepare(struct rebuild *r, const struct rebuild_nodes *n, struct err *e)
 {
 	char id[ID_SIZE];
 	int rc = write_marker(r, "", e);
@@ -182,7 +183,7 @@ static int prepare(struct rebuild *r, const struct nodes *n, struct err *e)
 	return rc ? rc : write_marker(r, id, e);
 }
 
-static int build(struct rebuild *r, const struct nodes *n, struct err *e)
+static int build(struct rebuild *r, const struct rebuild_nodes *n, struct err *e)
 {
 	const struct cluster_conf *conf = r->cli->conf;
 	int rc, lock = open(conf->dir, O_RDONLY | O_CLOEXEC);
@@ -207,7 +208,7 @@ static int build(struct rebuild *r, const struct nodes *n, struct err *e)
 int rebuild_look(struct rebuild *r, struct err *e)
 {
 	char prepared[ID_SIZE];
-	struct nodes n;
+	struct rebuild_nodes n;
 
 	sort_nodes(r->cli->conf, &n);
 	if (!n.startable)
@@ -219,7 +220,7 @@ int rebuild_look(struct rebuild *r, struct err *e)
 
 int rebuild_offer(struct rebuild *r, const char *path, struct err *e)
 {
-	struct nodes n;
+	struct rebuild_nodes n;
 
 	if (cli_interrupted())
 		return err_set(e, ERR_CLOSED, "interrupted");
@@ -230,7 +231,7 @@ int rebuild_offer(struct rebuild *r, const char *path, struct err *e)
 int rebuild_run(struct rebuild *r, struct err *e)
 {
 	char prepared[ID_SIZE], id[ID_SIZE];
-	struct nodes n;
+	struct rebuild_nodes n;
 
 	sort_nodes(r->cli->conf, &n);
 	read_marker(r, prepared);

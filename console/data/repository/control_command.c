@@ -26,22 +26,22 @@
 	"the cluster is degraded until 'drover backup enable URL', or 'drover backup disable " \
 	"--permanent' if it needs none"
 
-struct session {
+struct control_session {
 	struct cli *cli;
 	uint32_t leader; /* of group 0; 0: to be found */
 	json_t *status;	 /* the last response */
 };
 
-struct call {
-	struct session *session;
+struct control_rpc {
+	struct control_session *session;
 	uint32_t node; /* 0: the leader */
 	const json_t *request;
 };
 
 static int call_node(void *ctx, uint32_t leader, struct err *e)
 {
-	const struct call *call = ctx;
-	struct session *c = call->session;
+	const struct control_rpc *call = ctx;
+	struct control_session *c = call->session;
 	struct buf body;
 	json_t *response;
 
@@ -65,16 +65,16 @@ static int call_node(void *ctx, uint32_t leader, struct err *e)
 }
 
 /* Every request may be repeated. node 0: the leader of group 0. */
-static int call(struct session *c, uint32_t node, json_t *take_request, struct err *e)
+static int call(struct control_session *c, uint32_t node, json_t *take_request, struct err *e)
 {
-	int rc = leader_call(c->cli, &c->leader, call_node, &(struct call){c, node, take_request},
-			     e);
+	int rc = leader_call(c->cli, &c->leader, call_node,
+			     &(struct control_rpc){c, node, take_request}, e);
 
 	json_decref(take_request);
 	return rc;
 }
 
-static int begin(struct session *c, struct err *e)
+static int begin(struct control_session *c, struct err *e)
 {
 	if (cli_connect(c->cli))
 		return (*e = c->cli->err).code;
@@ -82,13 +82,13 @@ static int begin(struct session *c, struct err *e)
 	return rc ? rc : call(c, 0, json_pack("{s:s}", "op", "status"), e);
 }
 
-static bool is_enabled(const struct session *c)
+static bool is_enabled(const struct control_session *c)
 {
 	return json_is_true(json_object_get(c->status, "enabled"));
 }
 
 /* A time after the present comes from a clock that has since been set back. */
-static bool has_reached(const struct session *c, const char *key, json_int_t time_us)
+static bool has_reached(const struct control_session *c, const char *key, json_int_t time_us)
 {
 	json_int_t reached_us = json_field_int(c->status, key);
 
@@ -97,7 +97,7 @@ static bool has_reached(const struct session *c, const char *key, json_int_t tim
 
 /* Waits until the time of the last response is restorable. It gives up after `patience_ms` of
  * errors, but not on an upload that is merely slow, unless `limited`. */
-static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool limited,
+static int wait_shipped(struct control_session *c, bool base, uint64_t patience_ms, bool limited,
 			struct err *e)
 {
 	json_int_t time_us = json_field_int(c->status, "time_us");
@@ -186,13 +186,13 @@ static bool is_set(const json_t *status, const char *key)
 }
 
 /* Is it off, although nobody has said that the cluster needs none? */
-static bool is_missed(const struct session *c)
+static bool is_missed(const struct control_session *c)
 {
 	return is_set(c->status, "off") &&
 	       strcmp(json_field_text(c->status, "off"), "permanent") != 0;
 }
 
-static void print_rows(const struct session *c)
+static void print_rows(const struct control_session *c)
 {
 	bool tsv = c->cli->output == OUTPUT_TSV;
 
@@ -231,7 +231,7 @@ static void print_rows(const struct session *c)
 }
 
 /* Prints the status or the error, and returns the exit code. */
-static int finish(struct session *c, int rc, const struct err *e)
+static int finish(struct control_session *c, int rc, const struct err *e)
 {
 	int code = rc ? cli_fail(c->cli, e) : EXIT_DONE;
 
@@ -250,7 +250,7 @@ static int finish(struct session *c, int rc, const struct err *e)
 /* --- enable --- */
 
 /* Any member may become the one that ships. */
-static int check_members(struct session *c, json_t *target, struct err *e)
+static int check_members(struct control_session *c, json_t *target, struct err *e)
 {
 	struct cluster_view *view = cluster_look(c->cli, ASK_MS, e);
 	int rc = 0;
@@ -278,7 +278,7 @@ static int check_members(struct session *c, json_t *target, struct err *e)
 
 /* Returns the values for settings that are not given, or NULL for the defaults. A repository that
  * is used again keeps its own, because a shorter retention would delete its history. */
-static const json_t *inherited(const struct session *c, const json_t *target)
+static const json_t *inherited(const struct control_session *c, const json_t *target)
 {
 	const json_t *previous = json_object_get(c->status, "previous");
 
@@ -288,7 +288,7 @@ static const json_t *inherited(const struct session *c, const json_t *target)
 	return is_enabled(c) ? c->status : NULL;
 }
 
-static int add_settings(const struct session *c, json_t *target, struct err *e)
+static int add_settings(const struct control_session *c, json_t *target, struct err *e)
 {
 	static const char *const settings[][2] = {{"max-lag", "max_lag_ms"},
 						  {"retain", "retain_ms"},
@@ -313,7 +313,7 @@ static int add_settings(const struct session *c, json_t *target, struct err *e)
 	return 0;
 }
 
-static int create_repository(struct session *c, const struct access *a, struct err *e)
+static int create_repository(struct control_session *c, const struct access *a, struct err *e)
 {
 	int rc = add_settings(c, a->target, e);
 
@@ -335,7 +335,7 @@ static int create_repository(struct session *c, const struct access *a, struct e
 
 static int run_enable(struct cli *cli)
 {
-	struct session c = {.cli = cli};
+	struct control_session c = {.cli = cli};
 	struct access a = {0};
 	struct err e = {0};
 	int rc = begin(&c, &e);
@@ -370,7 +370,7 @@ static int run_enable(struct cli *cli)
 
 static int run_disable(struct cli *cli)
 {
-	struct session c = {.cli = cli};
+	struct control_session c = {.cli = cli};
 	struct err e = {0};
 	int rc = begin(&c, &e);
 	bool permanent = cli_flag(cli, "permanent");
@@ -389,7 +389,7 @@ static int run_disable(struct cli *cli)
 
 static int run_now(struct cli *cli)
 {
-	struct session c = {.cli = cli};
+	struct control_session c = {.cli = cli};
 	struct err e = {0};
 	int rc = begin(&c, &e);
 
@@ -401,7 +401,7 @@ static int run_now(struct cli *cli)
 
 static int run_status(struct cli *cli)
 {
-	struct session c = {.cli = cli};
+	struct control_session c = {.cli = cli};
 	struct err e = {0};
 	int rc = begin(&c, &e);
 	bool missed = is_missed(&c);
@@ -412,7 +412,7 @@ static int run_status(struct cli *cli)
 
 void backup_control_restored(struct cli *cli)
 {
-	struct session c = {.cli = cli};
+	struct control_session c = {.cli = cli};
 	struct err e = {0};
 	int rc = begin(&c, &e);
 

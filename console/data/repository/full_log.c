@@ -11,7 +11,7 @@
 #define WAIT_MS 200	  /* for a node that lags, before the next one is asked */
 #define PATIENCE_MS 30000 /* without any entry */
 
-struct span {
+struct full_log_span {
 	uint64_t next, last;
 	full_log_take *take;
 	void *ctx;
@@ -60,7 +60,7 @@ static int download(struct full_log *l, const char *path, uint64_t first, uint64
 		  : 0;
 }
 
-static int pass_on(struct span *s, const struct log_entry *entry, struct err *e)
+static int pass_on(struct full_log_span *s, const struct log_entry *entry, struct err *e)
 {
 	if (entry->index != s->next)
 		return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " is missing", s->next);
@@ -69,7 +69,7 @@ static int pass_on(struct span *s, const struct log_entry *entry, struct err *e)
 }
 
 /* The file's format is in agent/backup/repository/log_export.h. */
-static int read_saved(struct full_log *l, const char *path, struct span *s, struct err *e)
+static int read_saved(struct full_log *l, const char *path, struct full_log_span *s, struct err *e)
 {
 	struct log_entry entry = {.index = l->saved_first, .kind = LOG_ENTRY_DATA};
 	FILE *f = fopen(path, "re");
@@ -93,7 +93,7 @@ static int read_saved(struct full_log *l, const char *path, struct span *s, stru
 	return rc;
 }
 
-static int read_some(struct full_log *l, struct span *s, struct err *e)
+static int read_some(struct full_log *l, struct full_log_span *s, struct err *e)
 {
 	char path[PATH_MAX];
 	struct log_entry entry;
@@ -119,7 +119,7 @@ static int read_some(struct full_log *l, struct span *s, struct err *e)
 int full_log_read(struct full_log *l, uint64_t first, uint64_t last, full_log_take *take, void *ctx,
 		  struct err *e)
 {
-	struct span s = {first, last, take, ctx};
+	struct full_log_span s = {first, last, take, ctx};
 	int rc = 0;
 
 	for (uint64_t read_ms = clock_mono_ms(); !rc && s.next <= last;) {

@@ -57,7 +57,7 @@ static int install(struct restore_plan *p, struct rebuild *r, struct err *e)
 	p->resumed = r->resumes && r->installed.n;
 	for (size_t i = 0; i < p->items_n && !rc; i++) {
 		struct restore_item *item = &p->items[i];
-		const struct database *f = databases_find(&r->installed, item->path);
+		const struct rebuild_database *f = databases_find(&r->installed, item->path);
 		if (!f)
 			continue;
 		item->installed = true;

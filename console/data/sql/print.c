@@ -131,7 +131,7 @@ static void put_tsv_value(FILE *f, const struct value *v, struct buf *scratch)
 	}
 }
 
-struct column {
+struct print_column {
 	struct slice name;
 	struct slice type;
 	size_t width;
@@ -143,7 +143,7 @@ struct printer {
 	const struct sql_result *r;
 	struct print_parts *parts;
 	bool last;
-	struct column *columns;
+	struct print_column *columns;
 	struct buf scratch;
 	char number[DECIMAL_TEXT_MAX];
 };
@@ -193,7 +193,7 @@ static size_t column_width(struct slice s)
 	return width < CELL_COLUMNS_MAX ? width : CELL_COLUMNS_MAX;
 }
 
-static void widen(struct column *c, struct slice s)
+static void widen(struct print_column *c, struct slice s)
 {
 	size_t width = column_width(s);
 
@@ -350,7 +350,7 @@ static bool label_taken(const struct printer *p, uint32_t n, struct slice label)
 static int make_labels(struct printer *p, struct err *e)
 {
 	for (uint32_t i = 0; i < p->r->columns_n; i++) {
-		struct column *c = &p->columns[i];
+		struct print_column *c = &p->columns[i];
 		unsigned copy = 1;
 
 		buf_init(&c->label, c->name.n + 16);

@@ -9,7 +9,7 @@
 #define LOOK_MS 50 /* interval between two calls of `interrupted` */
 
 /* A request in flight, shared by the waiting thread and the callback. */
-struct pending {
+struct pending_request {
 	pthread_mutex_t lock;
 	pthread_cond_t done_cond;
 	struct client *client;
@@ -22,12 +22,12 @@ struct pending {
 
 struct requester {
 	struct client *client;
-	struct pending *current;
-	struct pending *left[REQUEST_LEFT_MAX];
+	struct pending_request *current;
+	struct pending_request *left[REQUEST_LEFT_MAX];
 	size_t left_n;
 };
 
-static void pending_free(struct pending *p)
+static void pending_free(struct pending_request *p)
 {
 	if (!p)
 		return;
@@ -38,9 +38,9 @@ static void pending_free(struct pending *p)
 	free(p);
 }
 
-static int pending_new(struct pending **ret_pending, struct client *c, struct err *e)
+static int pending_new(struct pending_request **ret_pending, struct client *c, struct err *e)
 {
-	struct pending *p = calloc(1, sizeof *p);
+	struct pending_request *p = calloc(1, sizeof *p);
 	int rc;
 
 	if (!p)
@@ -87,7 +87,7 @@ static void on_fetched(void *ctx, int status, struct slice body)
 }
 
 /* An abandoned transaction must not keep its rows locked. */
-static bool roll_back(struct pending *p)
+static bool roll_back(struct pending_request *p)
 {
 	struct client_request r = {.namespace = p->namespace, .step = SQL_STEP_ROLLBACK};
 	struct err e;
@@ -97,7 +97,7 @@ static bool roll_back(struct pending *p)
 
 static void on_answer(void *ctx, const struct sql_answer *answer)
 {
-	struct pending *p = ctx;
+	struct pending_request *p = ctx;
 	struct err e;
 
 	pthread_mutex_lock(&p->lock);
@@ -117,7 +117,7 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 }
 
 /* Returns true when the answer has arrived. */
-static bool wait_for_answer(struct pending *p, bool (*interrupted)(void), bool may_leave)
+static bool wait_for_answer(struct pending_request *p, bool (*interrupted)(void), bool may_leave)
 {
 	bool done;
 
@@ -152,7 +152,7 @@ static void reap(struct requester *q)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < q->left_n; i++) {
-		struct pending *p = q->left[i];
+		struct pending_request *p = q->left[i];
 
 		pthread_mutex_lock(&p->lock);
 		bool done = p->done;
@@ -165,8 +165,8 @@ static void reap(struct requester *q)
 	q->left_n = kept;
 }
 
-static int take_answer(struct pending *p, struct buf *ret_body, struct sql_answer *ret_answer,
-		       struct err *e)
+static int take_answer(struct pending_request *p, struct buf *ret_body,
+		       struct sql_answer *ret_answer, struct err *e)
 {
 	buf_append(ret_body, p->answer.data, p->answer.len);
 	if (!buf_ok(&p->answer) || !buf_ok(ret_body))
@@ -184,7 +184,7 @@ static int take_answer(struct pending *p, struct buf *ret_body, struct sql_answe
 static int await(struct requester *q, bool (*interrupted)(void), struct buf *ret_body,
 		 struct sql_answer *ret_answer, bool *ret_interrupted, struct err *e)
 {
-	struct pending *p = q->current, *fresh;
+	struct pending_request *p = q->current, *fresh;
 	int rc;
 
 	if (wait_for_answer(p, interrupted, q->left_n < REQUEST_LEFT_MAX))
@@ -207,7 +207,7 @@ int requester_run(struct requester *q, const struct client_request *r, bool (*in
 		  struct buf *ret_body, struct sql_answer *ret_answer, bool *ret_interrupted,
 		  struct err *e)
 {
-	struct pending *p = q->current;
+	struct pending_request *p = q->current;
 
 	reap(q);
 	p->done = false;

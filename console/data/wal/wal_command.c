@@ -26,7 +26,7 @@
 #define SYNC_MS 1000	    /* between syncs of a feed that goes into a file */
 #define LOOKED_AT_ONCE 1000 /* number of entries read at once, if few are to be shown */
 
-struct wal_run {
+struct wal_dump {
 	struct cli *cli;
 	struct log_reader reader;
 	json_t *namespaces; /* the answer to RPC_NAMESPACES */
@@ -43,7 +43,7 @@ struct wal_run {
  * may be new. */
 static const char *namespace_name(void *ctx, uint64_t id)
 {
-	struct wal_run *run = ctx;
+	struct wal_dump *run = ctx;
 	const char *name;
 
 	if (run->options.scope.group == 0)
@@ -88,12 +88,12 @@ static int flush(struct err *e)
 }
 
 /* Whether only one namespace or table is shown. Other entries are not counted then. */
-static bool is_restricted(const struct wal_run *run)
+static bool is_restricted(const struct wal_dump *run)
 {
 	return run->options.scope.namespace_id || run->options.scope.table;
 }
 
-static int print_page(struct wal_run *run, struct log_page *page, uint64_t *next, uint64_t *left,
+static int print_page(struct wal_dump *run, struct log_page *page, uint64_t *next, uint64_t *left,
 		      struct err *e)
 {
 	struct log_entry entry;
@@ -111,7 +111,7 @@ static int print_page(struct wal_run *run, struct log_page *page, uint64_t *next
 
 /* Handles entries that are no longer in the log. For people they are reported and skipped. For
  * programs it is an error, because the output would seem complete. */
-static int skip_gone(struct wal_run *run, const struct log_page *page, uint64_t *next,
+static int skip_gone(struct wal_dump *run, const struct log_page *page, uint64_t *next,
 		     struct err *e)
 {
 	if (run->cli->output == OUTPUT_JSON)
@@ -134,7 +134,7 @@ static int is_shown(void *ctx, const struct change_line *l, struct err *e)
 
 /* Counts the entries from `from` to `to` that have something to show. If there are at least n,
  * *ret_begin is the first of the last n. */
-static int count_shown(struct wal_run *run, struct change_walk *walk, uint64_t from, uint64_t to,
+static int count_shown(struct wal_dump *run, struct change_walk *walk, uint64_t from, uint64_t to,
 		       uint64_t n, uint64_t *ret_begin, uint64_t *ret_n, struct err *e)
 {
 	uint64_t shown[LOOKED_AT_ONCE], count = 0, next = from;
@@ -164,7 +164,7 @@ static int count_shown(struct wal_run *run, struct change_walk *walk, uint64_t f
 }
 
 /* Finds the first of the last n entries up to `end` that have something to show. */
-static int find_begin(struct wal_run *run, uint64_t first, uint64_t end, uint64_t n,
+static int find_begin(struct wal_dump *run, uint64_t first, uint64_t end, uint64_t n,
 		      uint64_t *ret_from, struct err *e)
 {
 	struct change_walk *walk = NULL;
@@ -185,7 +185,8 @@ static int find_begin(struct wal_run *run, uint64_t first, uint64_t end, uint64_
 
 /* Refuses a position beyond the end of the log: it comes from another history, and waiting for it
  * would skip changes. The page's node may just be behind, so the leader decides. */
-static int check_end(struct wal_run *run, const struct log_page *page, uint64_t next, struct err *e)
+static int check_end(struct wal_dump *run, const struct log_page *page, uint64_t next,
+		     struct err *e)
 {
 	uint32_t group = run->options.scope.group;
 	uint64_t end = page->committed;
@@ -213,7 +214,7 @@ static int check_end(struct wal_run *run, const struct log_page *page, uint64_t 
 }
 
 /* Determines the first entry and the number of entries to show. */
-static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n, struct err *e)
+static int choose_range(struct wal_dump *run, uint64_t *ret_from, uint64_t *ret_n, struct err *e)
 {
 	struct cli *cli = run->cli;
 	int64_t n = cli_number(cli, "number");
@@ -252,7 +253,7 @@ static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n
 }
 
 /* Prints entries up to the current end of the log. */
-static int print_range(struct wal_run *run, uint64_t *next, uint64_t n, struct err *e)
+static int print_range(struct wal_dump *run, uint64_t *next, uint64_t n, struct err *e)
 {
 	struct log_page page;
 	int rc;
@@ -274,7 +275,7 @@ static int print_range(struct wal_run *run, uint64_t *next, uint64_t n, struct e
 	return 0;
 }
 
-static int print_position(struct wal_run *run, const char *op, uint64_t seq, struct err *e)
+static int print_position(struct wal_dump *run, const char *op, uint64_t seq, struct err *e)
 {
 	/* These lines promise whole entries. */
 	if (strcmp(op, "start") == 0)
@@ -287,7 +288,7 @@ static int print_position(struct wal_run *run, const char *op, uint64_t seq, str
 
 /* Reports the position of a feed with few changes. Its reader must know how far it has come,
  * because the log is truncated later. */
-static int tell_position(struct wal_run *run, uint64_t next, struct err *e)
+static int tell_position(struct wal_dump *run, uint64_t next, struct err *e)
 {
 	uint64_t now_ms = clock_mono_ms(), printed = change_printed(run->printer);
 	int rc;
@@ -300,7 +301,7 @@ static int tell_position(struct wal_run *run, uint64_t next, struct err *e)
 }
 
 /* Follows the log until ^C. If no node answers it waits, also while it is still catching up. */
-static int follow(struct wal_run *run, uint64_t *next, struct err *e)
+static int follow(struct wal_dump *run, uint64_t *next, struct err *e)
 {
 	struct log_page page;
 	bool told = false;
@@ -333,7 +334,7 @@ static int follow(struct wal_run *run, uint64_t *next, struct err *e)
 	return 0;
 }
 
-static int choose_namespace(struct wal_run *run, const char *name, struct err *e)
+static int choose_namespace(struct wal_dump *run, const char *name, struct err *e)
 {
 	struct cli *cli = run->cli;
 	json_t *list = NULL;
@@ -358,7 +359,7 @@ static int choose_namespace(struct wal_run *run, const char *name, struct err *e
 	return rc;
 }
 
-static int choose_group(struct wal_run *run, struct err *e)
+static int choose_group(struct wal_dump *run, struct err *e)
 {
 	struct cli *cli = run->cli;
 	const char *namespace = cli_text(cli, "namespace");
@@ -384,7 +385,7 @@ static int choose_group(struct wal_run *run, struct err *e)
 	return choose_namespace(run, namespace, e);
 }
 
-static int choose_nodes(struct wal_run *run, struct err *e)
+static int choose_nodes(struct wal_dump *run, struct err *e)
 {
 	struct cli *cli = run->cli;
 	struct node_set set = {.n = 0};
@@ -402,7 +403,7 @@ static int choose_nodes(struct wal_run *run, struct err *e)
 	return rc;
 }
 
-static int show(struct wal_run *run, struct err *e)
+static int show(struct wal_dump *run, struct err *e)
 {
 	uint64_t from = 0, n = 0;
 	int rc = wal_tell_filters(run->cli, &run->reader, e);
@@ -428,7 +429,7 @@ static int show(struct wal_run *run, struct err *e)
 
 static int run_wal(struct cli *cli)
 {
-	struct wal_run run = {.cli = cli};
+	struct wal_dump run = {.cli = cli};
 	struct err e = {0};
 	int rc = cli_connect(cli);
 

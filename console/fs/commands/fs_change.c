@@ -37,7 +37,7 @@ static int make_one(struct fs_run *r, uint64_t in, const char *name, uint64_t *r
 }
 
 /* With what is missing above it. Others may make the same directories at the same time. */
-static int make_all(struct fs_run *r, const struct place *p, struct err *e)
+static int make_all(struct fs_run *r, const struct fs_place *p, struct err *e)
 {
 	struct fs_reply found;
 	int rc = fs_run_find(r, p, true, &found, e);
@@ -47,7 +47,7 @@ static int make_all(struct fs_run *r, const struct place *p, struct err *e)
 		return S_ISDIR(found.attr.mode) ? 0 : fs_run_errno(e, EEXIST, "");
 	if (rc != ERR_NOT_FOUND)
 		return rc;
-	struct place directory = *p;
+	struct fs_place directory = *p;
 	directory.path[place_above(p).n] = 0;
 	directory.directory = true;
 	rc = make_all(r, &directory, e);
@@ -64,7 +64,7 @@ static int run_mkdir(struct cli *cli)
 	uint64_t above, made;
 	struct err e = {0};
 	struct fs_run r;
-	struct place p;
+	struct fs_place p;
 
 	fs_run_init(&r, cli);
 	for (int i = 0; i < cli->argc && !r.over; i++) {
@@ -106,7 +106,7 @@ const struct command command_fs_mkdir = {
 /* --- mv --- */
 
 /* Where something gets its new name: `to` itself, or `name` in it if it is a directory. */
-static int choose_name(struct fs_run *r, struct place *to, const char *name, bool must_be_dir,
+static int choose_name(struct fs_run *r, struct fs_place *to, const char *name, bool must_be_dir,
 		       struct err *e)
 {
 	struct fs_reply found;
@@ -121,10 +121,10 @@ static int choose_name(struct fs_run *r, struct place *to, const char *name, boo
 	return must_be_dir ? fs_run_errno(e, ENOTDIR, "") : 0;
 }
 
-static int move(struct fs_run *r, const struct place *from, const struct place *to,
+static int move(struct fs_run *r, const struct fs_place *from, const struct fs_place *to,
 		bool must_be_dir, struct err *e)
 {
-	struct place at = *to;
+	struct fs_place at = *to;
 	struct fs_reply reply;
 	struct fs_op op = {.verb = FS_RENAME};
 
@@ -149,7 +149,7 @@ static int move(struct fs_run *r, const struct place *from, const struct place *
 
 static int run_mv(struct cli *cli)
 {
-	struct place from, to;
+	struct fs_place from, to;
 	struct err e = {0};
 	struct fs_run r;
 	int last = cli->argc - 1;
@@ -181,9 +181,9 @@ const struct command command_fs_mv = {
 
 /* What a new symbolic link contains. "docs:/a" becomes relative, so that it is right wherever the
  * file system is mounted. */
-static int link_text(const char *text, const struct place *link, struct buf *b, struct err *e)
+static int link_text(const char *text, const struct fs_place *link, struct buf *b, struct err *e)
 {
-	struct place to;
+	struct fs_place to;
 
 	if (!place_is_one(text)) {
 		buf_printf(b, "%s", text);
@@ -197,7 +197,7 @@ static int link_text(const char *text, const struct place *link, struct buf *b, 
 	return rc;
 }
 
-static int link_symbolic(struct fs_run *r, const char *text, const struct place *link,
+static int link_symbolic(struct fs_run *r, const char *text, const struct fs_place *link,
 			 struct err *e)
 {
 	struct fs_op op = {.verb = FS_MAKE,
@@ -220,11 +220,11 @@ static int link_symbolic(struct fs_run *r, const char *text, const struct place 
 	return rc;
 }
 
-static int link_hard(struct fs_run *r, const char *text, const struct place *link, struct err *e)
+static int link_hard(struct fs_run *r, const char *text, const struct fs_place *link, struct err *e)
 {
 	struct fs_op op = {.verb = FS_LINK, .to_name = slice_str(place_name(link))};
 	struct fs_reply reply;
-	struct place to;
+	struct fs_place to;
 	int rc = place_parse(text, &to, e);
 
 	if (!rc && strcasecmp(to.volume, link->volume) != 0)
@@ -247,7 +247,7 @@ static int run_ln(struct cli *cli)
 	const char *slash = strrchr(text, '/'), *last = slash ? slash + 1 : text;
 	struct err e = {0};
 	struct fs_run r;
-	struct place link;
+	struct fs_place link;
 	int rc;
 
 	fs_run_init(&r, cli);

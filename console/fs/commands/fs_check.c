@@ -12,7 +12,7 @@
 
 #define FILES_MAX 100000 /* that are named */
 
-struct check {
+struct volume_check {
 	struct fs_run run;
 	struct progress progress;
 	struct fs_verified verified;
@@ -27,7 +27,7 @@ struct check {
 
 static void told(void *ctx, const struct fs_verified *v)
 {
-	struct check *c = ctx;
+	struct volume_check *c = ctx;
 	char size[16];
 
 	fs_size_text(v->bytes, size, sizeof size);
@@ -38,7 +38,7 @@ static void told(void *ctx, const struct fs_verified *v)
 
 static bool is_bad(void *ctx, const struct fs_piece *piece)
 {
-	struct check *c = ctx;
+	struct volume_check *c = ctx;
 	const struct fs_bad_chunk *bad =
 		fs_verified_find(&c->verified, piece->session, piece->number);
 
@@ -56,7 +56,7 @@ static bool is_bad(void *ctx, const struct fs_piece *piece)
 
 static void take_file(void *ctx, struct slice path)
 {
-	struct check *c = ctx;
+	struct volume_check *c = ctx;
 	json_t *nodes = json_array(), *file = json_object();
 	struct buf text;
 
@@ -110,7 +110,7 @@ static void print_files(const json_t *files)
 	}
 }
 
-static void print_verdict(const struct check *c, double seconds)
+static void print_verdict(const struct volume_check *c, double seconds)
 {
 	const struct fs_verified *v = &c->verified;
 	const char *name = volume_name(c->run.volume);
@@ -150,7 +150,7 @@ static void print_verdict(const struct check *c, double seconds)
 
 static int check_one(void *ctx, const char *name, struct err *e)
 {
-	struct check *c = ctx;
+	struct volume_check *c = ctx;
 	const struct fs_op op = {.verb = FS_INFO};
 	bool repair = cli_flag(c->run.cli, "repair");
 	uint64_t begin_ms = clock_mono_ms();
@@ -206,7 +206,7 @@ static void print_tsv(const struct cli *cli, const json_t *results)
 
 static int run_check(struct cli *cli)
 {
-	struct check c = {.results = json_array()};
+	struct volume_check c = {.results = json_array()};
 	struct err e = {0};
 
 	fs_run_init(&c.run, cli);

@@ -13,13 +13,13 @@
 #define ANSWER_MS 1000
 #define ENTRIES_MAX 200
 
-struct typed {
+struct typed_prefix {
 	char text[FS_PATH_MAX]; /* "docs:/directory/beg", without quotes */
 	size_t hidden;		/* so much of it is a word of its own for the shell */
 };
 
 /* Bash takes a colon for a word. */
-static bool join(int n, char **words, struct typed *t)
+static bool join(int n, char **words, struct typed_prefix *t)
 {
 	char last[FS_PATH_MAX], *plain[2] = {last};
 	const char *name = "", *path = n > 0 ? words[n - 1] : "";
@@ -49,7 +49,7 @@ static void print_word(const char *word)
 	putchar('\n');
 }
 
-static void complete_names(struct cli *cli, const struct typed *t)
+static void complete_names(struct cli *cli, const struct typed_prefix *t)
 {
 	char word[SQL_NAMESPACE_MAX + 1];
 	json_t *all = NULL;
@@ -70,7 +70,8 @@ static void complete_names(struct cli *cli, const struct typed *t)
 	json_decref(all);
 }
 
-static void print_entry(const struct typed *t, const char *begin, const struct fs_entry *entry)
+static void print_entry(const struct typed_prefix *t, const char *begin,
+			const struct fs_entry *entry)
 {
 	char word[FS_PATH_MAX + FS_NAME_MAX + 2];
 	size_t typed = strlen(begin);
@@ -86,12 +87,12 @@ static void print_entry(const struct typed *t, const char *begin, const struct f
 	print_word(word + t->hidden);
 }
 
-static void complete_path(struct cli *cli, const struct typed *t)
+static void complete_path(struct cli *cli, const struct typed_prefix *t)
 {
 	struct fs_reply replies[1];
 	struct fs_entry entry;
 	struct volume *v;
-	struct place p;
+	struct fs_place p;
 	struct buf body;
 	const char *slash = strrchr(t->text, '/');
 	const char *begin = slash ? slash + 1 : strchr(t->text, ':') + 1;
@@ -129,7 +130,7 @@ static void complete_path(struct cli *cli, const struct typed *t)
 
 void fs_complete(struct cli *cli, int n, char **words)
 {
-	struct typed t;
+	struct typed_prefix t;
 
 	if (!join(n, words, &t) || cli_connect(cli))
 		return;

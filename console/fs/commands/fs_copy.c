@@ -14,7 +14,7 @@
 
 #define BAR 24
 
-struct work {
+struct copy_work {
 	struct fs_run run;
 	struct fstree tree;
 	struct fstree_count count;
@@ -23,12 +23,12 @@ struct work {
 	bool failed; /* something is not in `count` */
 	uint64_t begin_ms;
 	const char **paths; /* of arguments, without the file system */
-	struct place *places;
+	struct fs_place *places;
 };
 
 /* --- how it goes --- */
 
-static void print_bar(struct work *w, const struct fstree_count *c)
+static void print_bar(struct copy_work *w, const struct fstree_count *c)
 {
 	uint64_t ms = clock_mono_ms() - w->begin_ms + 1;
 	uint64_t bytes = c->bytes > c->moved_bytes ? c->bytes : c->moved_bytes;
@@ -55,7 +55,7 @@ static void print_bar(struct work *w, const struct fstree_count *c)
 
 static bool told(void *ctx, const struct fstree_count *count)
 {
-	struct work *w = ctx;
+	struct copy_work *w = ctx;
 
 	print_bar(w, count);
 	return !cli_interrupted();
@@ -63,7 +63,7 @@ static bool told(void *ctx, const struct fstree_count *count)
 
 static void complained(void *ctx, const char *path, const char *what)
 {
-	struct work *w = ctx;
+	struct copy_work *w = ctx;
 	struct buf name;
 
 	progress_end(&w->progress);
@@ -82,7 +82,7 @@ static void complained(void *ctx, const char *path, const char *what)
 /* --- the paths --- */
 
 /* Copies the paths of arguments that all lie in one file system. */
-static int take_paths(struct work *w, char **words, int n, struct err *e)
+static int take_paths(struct copy_work *w, char **words, int n, struct err *e)
 {
 	w->places = calloc((size_t)n + 1, sizeof *w->places);
 	w->paths = calloc((size_t)n + 1, sizeof *w->paths);
@@ -101,9 +101,9 @@ static int take_paths(struct work *w, char **words, int n, struct err *e)
 	return fs_run_use(&w->run, w->places[0].volume, e);
 }
 
-static void begin(struct work *w, struct cli *cli, unsigned flags)
+static void begin(struct copy_work *w, struct cli *cli, unsigned flags)
 {
-	*w = (struct work){.begin_ms = clock_mono_ms()};
+	*w = (struct copy_work){.begin_ms = clock_mono_ms()};
 	fs_run_init(&w->run, cli);
 	progress_init(&w->progress);
 	w->tree = (struct fstree){.flags = flags | (w->progress.shown ? FSTREE_COUNT : 0),
@@ -114,13 +114,13 @@ static void begin(struct work *w, struct cli *cli, unsigned flags)
 	cli_catch_end();
 }
 
-static void ready(struct work *w)
+static void ready(struct copy_work *w)
 {
 	w->tree.volume = w->run.volume;
 	w->tree.content = w->run.content;
 }
 
-static int end(struct work *w, int rc, const struct err *e)
+static int end(struct copy_work *w, int rc, const struct err *e)
 {
 	progress_end(&w->progress);
 	if (cli_interrupted())
@@ -136,7 +136,7 @@ static int end(struct work *w, int rc, const struct err *e)
 	return fs_run_done(&w->run);
 }
 
-static void print_count(const struct work *w)
+static void print_count(const struct copy_work *w)
 {
 	const struct fstree_count *c = &w->count;
 	double s = (double)(clock_mono_ms() - w->begin_ms) / 1e3;
@@ -162,7 +162,7 @@ static void print_count(const struct work *w)
 /* --- put --- */
 
 /* "docs:new/" must be a directory already, as for cp. */
-static int check_target(struct work *w, const struct place *to, struct err *e)
+static int check_target(struct copy_work *w, const struct fs_place *to, struct err *e)
 {
 	struct fs_reply found;
 	int rc = to->directory ? fs_run_find(&w->run, to, true, &found, e) : 0;
@@ -177,7 +177,7 @@ static int check_target(struct work *w, const struct place *to, struct err *e)
 }
 
 /* Leaves out those that do not exist, and tells them. */
-static size_t take_sources(struct work *w, char **words, int n)
+static size_t take_sources(struct copy_work *w, char **words, int n)
 {
 	struct stat st;
 	size_t kept = 0;
@@ -197,7 +197,7 @@ static size_t take_sources(struct work *w, char **words, int n)
 }
 
 /* Each copy needs a node of its own. */
-static void explain_missing_node(const struct work *w, struct err *e)
+static void explain_missing_node(const struct copy_work *w, struct err *e)
 {
 	if (e->code == ERR_UNREACHABLE && w->run.volume)
 		err_wrap(e, "%s keeps %u copies, and too few nodes are up for them",
@@ -208,8 +208,8 @@ static int run_put(struct cli *cli)
 {
 	int n = cli->argc - 1, rc;
 	struct err e = {0};
-	struct place to = {0};
-	struct work w;
+	struct fs_place to = {0};
+	struct copy_work w;
 
 	if (!place_is_one(cli->argv[n]))
 		return cli_usage(cli,
@@ -260,7 +260,7 @@ static int run_get(struct cli *cli)
 	int n = cli->argc > 1 ? cli->argc - 1 : 1, rc;
 	const char *to = cli->argc > 1 ? cli->argv[n] : ".";
 	struct err e = {0};
-	struct work w;
+	struct copy_work w;
 
 	if (place_is_one(to))
 		return cli_usage(cli, "'%s' is in a file system; 'get' copies to this machine", to);
@@ -302,7 +302,7 @@ static int run_rm(struct cli *cli)
 	unsigned flags = (cli_flag(cli, "recursive") ? FSTREE_RECURSIVE : 0) |
 			 (cli_flag(cli, "force") ? FSTREE_FORCE : 0);
 	struct err e = {0};
-	struct work w;
+	struct copy_work w;
 
 	begin(&w, cli, flags);
 	int rc = take_paths(&w, cli->argv, cli->argc, &e);
@@ -344,7 +344,7 @@ const struct command command_fs_rm = {
 /* --- du --- */
 
 struct measuring {
-	struct work work;
+	struct copy_work work;
 	struct fs_rows rows;
 	struct fs_space space;
 	unsigned depth;
@@ -382,7 +382,7 @@ static int run_du(struct cli *cli)
 		{"trash_bytes", "TRASH", ALIGN_RIGHT},
 	};
 	struct measuring m = {0};
-	struct work *w = &m.work;
+	struct copy_work *w = &m.work;
 	struct fstree_usage usage;
 	struct err e = {0};
 	int64_t depth;

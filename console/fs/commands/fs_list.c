@@ -44,7 +44,7 @@ static void put_owner(json_t *row, const struct fs_attr *a)
 	json_object_set_new(row, "group", json_string(group));
 }
 
-static json_t *file_row(const struct place *p, struct slice name, const struct fs_attr *a,
+static json_t *file_row(const struct fs_place *p, struct slice name, const struct fs_attr *a,
 			struct slice target)
 {
 	json_t *row = json_object();
@@ -76,7 +76,7 @@ static json_t *file_row(const struct place *p, struct slice name, const struct f
 
 /* --- ls --- */
 
-struct listing {
+struct ls_listing {
 	struct fs_run run;
 	bool all;    /* those that begin with a dot too */
 	bool rows;   /* -l, JSON or TSV */
@@ -87,7 +87,7 @@ struct listing {
 	size_t widest;
 };
 
-static void take(struct listing *l, const struct place *p, struct slice name,
+static void take(struct ls_listing *l, const struct fs_place *p, struct slice name,
 		 const struct fs_attr *a, struct slice target)
 {
 	struct buf *names = &l->names;
@@ -117,7 +117,7 @@ static void take(struct listing *l, const struct place *p, struct slice name,
 	l->widest = width > l->widest ? width : l->widest;
 }
 
-static void print_name(const struct listing *l, const char *name, uint32_t mode)
+static void print_name(const struct ls_listing *l, const char *name, uint32_t mode)
 {
 	enum tint tint = S_ISDIR(mode) ? TINT_NODE + 2 : S_ISLNK(mode) ? TINT_NODE : TINT_PLAIN;
 
@@ -125,7 +125,7 @@ static void print_name(const struct listing *l, const char *name, uint32_t mode)
 }
 
 /* Down the columns, as ls does; one name a line where the output is no terminal. */
-static void print_names(struct listing *l)
+static void print_names(struct ls_listing *l)
 {
 	size_t n = l->types.len / sizeof(uint32_t);
 	const char **names = calloc(n + 1, sizeof *names);
@@ -158,7 +158,7 @@ static void print_names(struct listing *l)
 }
 
 /* Asks where the links of a page lead to, all at once. */
-static int read_targets(struct listing *l, const struct fs_entry *entries, size_t n,
+static int read_targets(struct ls_listing *l, const struct fs_entry *entries, size_t n,
 			struct slice *targets, struct buf *body, struct err *e)
 {
 	static struct fs_op ops[PAGE];
@@ -180,8 +180,8 @@ static int read_targets(struct listing *l, const struct fs_entry *entries, size_
 	return rc;
 }
 
-static int list_page(struct listing *l, const struct place *directory, const struct fs_reply *page,
-		     struct buf *last, struct err *e)
+static int list_page(struct ls_listing *l, const struct fs_place *directory,
+		     const struct fs_reply *page, struct buf *last, struct err *e)
 {
 	static struct fs_entry entries[PAGE];
 	static struct slice targets[PAGE];
@@ -196,7 +196,7 @@ static int list_page(struct listing *l, const struct place *directory, const str
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
 	int rc = read_targets(l, entries, n, targets, &body, e);
 	for (size_t i = 0; i < n && !rc; i++) {
-		struct place at = *directory;
+		struct fs_place at = *directory;
 		if ((entries[i].name.p[0] != '.' || l->all) &&
 		    !place_enter(&at, entries[i].name, e))
 			take(l, &at, entries[i].name, &entries[i].attr, targets[i]);
@@ -208,7 +208,8 @@ static int list_page(struct listing *l, const struct place *directory, const str
 	return rc;
 }
 
-static int list_dir(struct listing *l, const struct place *directory, uint64_t ino, struct err *e)
+static int list_dir(struct ls_listing *l, const struct fs_place *directory, uint64_t ino,
+		    struct err *e)
 {
 	struct fs_reply page = {.more = true};
 	struct buf last;
@@ -229,7 +230,7 @@ static int list_dir(struct listing *l, const struct place *directory, uint64_t i
 	return rc;
 }
 
-static void begin_list(struct listing *l)
+static void begin_list(struct ls_listing *l)
 {
 	static const struct column columns[] = {
 		{"mode", "MODE", ALIGN_LEFT},	     {"links", "LINKS", ALIGN_RIGHT},
@@ -248,7 +249,7 @@ static void begin_list(struct listing *l)
 	l->widest = 0;
 }
 
-static void end_list(struct listing *l, bool failed)
+static void end_list(struct ls_listing *l, bool failed)
 {
 	if (l->rows)
 		fs_rows_end(&l->table, failed);
@@ -256,7 +257,7 @@ static void end_list(struct listing *l, bool failed)
 		print_names(l);
 }
 
-static void print_heading(struct listing *l, const struct place *p)
+static void print_heading(struct ls_listing *l, const struct fs_place *p)
 {
 	struct buf name;
 
@@ -268,11 +269,11 @@ static void print_heading(struct listing *l, const struct place *p)
 }
 
 /* Returns false if the command is to end. */
-static bool list_one(struct listing *l, const char *text, bool alone)
+static bool list_one(struct ls_listing *l, const char *text, bool alone)
 {
 	struct fs_run *r = &l->run;
 	struct fs_reply found;
-	struct place p;
+	struct fs_place p;
 	struct err e = {0};
 
 	if (!fs_run_place(r, text, true, &p))
@@ -294,8 +295,8 @@ static bool list_one(struct listing *l, const char *text, bool alone)
 
 static int run_ls(struct cli *cli)
 {
-	struct listing l = {.all = cli_flag(cli, "all"),
-			    .rows = cli_flag(cli, "long") || cli->output != OUTPUT_TABLE};
+	struct ls_listing l = {.all = cli_flag(cli, "all"),
+			       .rows = cli_flag(cli, "long") || cli->output != OUTPUT_TABLE};
 	bool split = cli->argc > 1 && cli->output == OUTPUT_TABLE;
 
 	fs_run_init(&l.run, cli);
@@ -376,7 +377,7 @@ static int run_stat(struct cli *cli)
 	struct fs_reply found;
 	struct fs_rows rows;
 	struct fs_run r;
-	struct place p;
+	struct fs_place p;
 	struct err e = {0};
 
 	fs_run_init(&r, cli);

@@ -10,7 +10,7 @@
 #define DIRS_BYTES_MAX (1u << 30) /* of paths that are still to be read */
 
 /* A directory that is still to be read: its inode, then its path with a NUL. */
-struct walk {
+struct names_walk {
 	struct fs_run *run;
 	struct buf dirs; /* the last one comes next */
 	struct buf ends; /* where each begins: size_t */
@@ -20,7 +20,7 @@ struct walk {
 	bool is_wanted; /* the current file */
 };
 
-static void push(struct walk *w, uint64_t ino, struct slice path)
+static void push(struct names_walk *w, uint64_t ino, struct slice path)
 {
 	size_t from = w->dirs.len;
 
@@ -29,7 +29,7 @@ static void push(struct walk *w, uint64_t ino, struct slice path)
 	buf_append(&w->dirs, path.p, path.n);
 }
 
-static bool pop(struct walk *w, uint64_t *ret_ino, struct buf *path)
+static bool pop(struct names_walk *w, uint64_t *ret_ino, struct buf *path)
 {
 	size_t from;
 
@@ -49,14 +49,15 @@ static bool pop(struct walk *w, uint64_t *ret_ino, struct buf *path)
 static int look_at_piece(void *ctx, const struct fs_piece *piece, struct slice inside,
 			 struct err *e)
 {
-	struct walk *w = ctx;
+	struct names_walk *w = ctx;
 
 	(void)inside, (void)e;
 	w->is_wanted |= piece && w->wanted(w->ctx, piece);
 	return 0;
 }
 
-static int look_at_map(struct walk *w, const struct fs_reply *map, struct slice path, struct err *e)
+static int look_at_map(struct names_walk *w, const struct fs_reply *map, struct slice path,
+		       struct err *e)
 {
 	struct rd rd = rd_of(map->data);
 	struct fs_piece piece;
@@ -78,8 +79,8 @@ static int look_at_map(struct walk *w, const struct fs_reply *map, struct slice 
 }
 
 /* Reads the maps of a page's files with one request. */
-static int look_at_page(struct walk *w, struct slice directory, const struct fs_entry *entries,
-			size_t n, struct err *e)
+static int look_at_page(struct names_walk *w, struct slice directory,
+			const struct fs_entry *entries, size_t n, struct err *e)
 {
 	static struct fs_op ops[PAGE];
 	static struct fs_reply maps[PAGE];
@@ -112,7 +113,7 @@ static int look_at_page(struct walk *w, struct slice directory, const struct fs_
 	return rc;
 }
 
-static int look_at_dir(struct walk *w, uint64_t ino, struct slice path, struct err *e)
+static int look_at_dir(struct names_walk *w, uint64_t ino, struct slice path, struct err *e)
 {
 	static struct fs_entry entries[PAGE];
 	struct fs_reply page = {.more = true};
@@ -147,7 +148,7 @@ static int look_at_dir(struct walk *w, uint64_t ino, struct slice path, struct e
 int fs_names_each(struct fs_run *r, fs_names_wanted *wanted, fs_names_found *found, void *ctx,
 		  struct err *e)
 {
-	struct walk w = {.run = r, .wanted = wanted, .found = found, .ctx = ctx};
+	struct names_walk w = {.run = r, .wanted = wanted, .found = found, .ctx = ctx};
 	struct buf path;
 	uint64_t ino;
 	int rc = 0;

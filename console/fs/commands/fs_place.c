@@ -15,7 +15,7 @@ bool place_is_one(const char *text)
 }
 
 /* Adds one part of a path, or goes up. */
-static int add_part(struct place *p, struct slice part, struct err *e)
+static int add_part(struct fs_place *p, struct slice part, struct err *e)
 {
 	p->dots = part.p[0] == '.' && (part.n == 1 || (part.n == 2 && part.p[1] == '.'));
 	if (!p->dots)
@@ -25,9 +25,9 @@ static int add_part(struct place *p, struct slice part, struct err *e)
 	return 0;
 }
 
-int place_parse(const char *text, struct place *ret_place, struct err *e)
+int place_parse(const char *text, struct fs_place *ret_place, struct err *e)
 {
-	struct place p = {0};
+	struct fs_place p = {0};
 
 	if (!place_is_one(text))
 		return err_set(e, ERR_INVALID,
@@ -50,7 +50,7 @@ int place_parse(const char *text, struct place *ret_place, struct err *e)
 int place_volume(const char *text, char ret_name[SQL_NAMESPACE_MAX], struct err *e)
 {
 	char with[SQL_NAMESPACE_MAX + 2];
-	struct place place;
+	struct fs_place place;
 	size_t n = strcspn(text, ":");
 
 	if (text[n] && text[n + 1] && strcmp(text + n, ":/") != 0)
@@ -66,21 +66,21 @@ int place_volume(const char *text, char ret_name[SQL_NAMESPACE_MAX], struct err 
 	return 0;
 }
 
-const char *place_name(const struct place *p)
+const char *place_name(const struct fs_place *p)
 {
 	const char *slash = strrchr(p->path, '/');
 
 	return slash ? slash + 1 : p->path;
 }
 
-struct slice place_above(const struct place *p)
+struct slice place_above(const struct fs_place *p)
 {
 	const char *slash = strrchr(p->path, '/');
 
 	return slice_of(p->path, slash ? (size_t)(slash - p->path) : 0);
 }
 
-int place_enter(struct place *p, struct slice name, struct err *e)
+int place_enter(struct fs_place *p, struct slice name, struct err *e)
 {
 	size_t n = strlen(p->path);
 
@@ -96,7 +96,7 @@ int place_enter(struct place *p, struct slice name, struct err *e)
 	return 0;
 }
 
-void place_put(struct buf *b, const struct place *p, bool quoted)
+void place_put(struct buf *b, const struct fs_place *p, bool quoted)
 {
 	struct buf text;
 
@@ -106,7 +106,7 @@ void place_put(struct buf *b, const struct place *p, bool quoted)
 	buf_done(&text);
 }
 
-void place_relative(struct buf *b, const struct place *link, const struct place *to)
+void place_relative(struct buf *b, const struct fs_place *link, const struct fs_place *to)
 {
 	struct slice above = place_above(link);
 	size_t same = 0;

@@ -9,7 +9,7 @@
 #include "common/proto/fs.h"
 #include "common/proto/sql.h"
 
-struct place {
+struct fs_place {
 	char volume[SQL_NAMESPACE_MAX]; /* the file system's name */
 	char path[FS_PATH_MAX];		/* "directory/file"; "": the root */
 	bool directory;			/* it ended with a slash: only a directory can be meant */
@@ -19,22 +19,22 @@ struct place {
 /* Whether the text begins with a name and a colon. Local files may be called so too. */
 bool place_is_one(const char *text);
 /* ERR_INVALID: it is no such name; the text says what is right. */
-int place_parse(const char *text, struct place *ret_place, struct err *e);
+int place_parse(const char *text, struct fs_place *ret_place, struct err *e);
 
 /* Takes the name of a whole file system: "docs", "docs:" or "docs:/". */
 int place_volume(const char *text, char ret_name[SQL_NAMESPACE_MAX], struct err *e);
 
 /* The last part, "" for the root, and what comes before it. */
-const char *place_name(const struct place *p);
-struct slice place_above(const struct place *p);
+const char *place_name(const struct fs_place *p);
+struct slice place_above(const struct fs_place *p);
 /* Goes down to an entry of the directory. ERR_INVALID: the path becomes too long. */
-int place_enter(struct place *p, struct slice name, struct err *e);
+int place_enter(struct fs_place *p, struct slice name, struct err *e);
 
 /* Appends "docs:/directory/file", quoted for a message if `quoted`. */
-void place_put(struct buf *b, const struct place *p, bool quoted);
+void place_put(struct buf *b, const struct fs_place *p, bool quoted);
 
 /* The target of a symbolic link that lies at `link` and leads to `to`, in the same file system:
  * "../a/b". Appended to b. */
-void place_relative(struct buf *b, const struct place *link, const struct place *to);
+void place_relative(struct buf *b, const struct fs_place *link, const struct fs_place *to);
 
 #endif

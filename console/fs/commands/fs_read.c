@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static int find_file(struct fs_run *r, const struct place *p, struct fs_attr *ret_attr,
+static int find_file(struct fs_run *r, const struct fs_place *p, struct fs_attr *ret_attr,
 		     struct err *e)
 {
 	struct fs_reply found;
@@ -77,7 +77,7 @@ static int run_cat(struct cli *cli)
 {
 	struct printing p = {.bytes = malloc(CHUNK_BYTES_MAX)};
 	struct err e = {0};
-	struct place place;
+	struct fs_place place;
 	struct fs_run r;
 
 	fs_run_init(&r, cli);
@@ -110,7 +110,7 @@ const struct command command_fs_cat = {
 
 /* --- where --- */
 
-struct holders {
+struct file_holders {
 	uint32_t copies;    /* that each piece should have */
 	uint64_t stored;    /* bytes in pieces */
 	uint32_t inside;    /* bytes in the metadata */
@@ -122,7 +122,7 @@ struct holders {
 	size_t nodes_n;
 };
 
-static void add_holder(struct holders *h, uint32_t node, uint64_t bytes)
+static void add_holder(struct file_holders *h, uint32_t node, uint64_t bytes)
 {
 	size_t i = 0;
 
@@ -137,7 +137,7 @@ static void add_holder(struct holders *h, uint32_t node, uint64_t bytes)
 
 static int take_piece(void *ctx, const struct fs_piece *piece, struct slice inside, struct err *e)
 {
-	struct holders *h = ctx;
+	struct file_holders *h = ctx;
 
 	(void)e;
 	if (!piece) {
@@ -152,7 +152,7 @@ static int take_piece(void *ctx, const struct fs_piece *piece, struct slice insi
 	return 0;
 }
 
-static void add_row(struct fs_rows *rows, const struct place *p, const char *node, uint64_t held,
+static void add_row(struct fs_rows *rows, const struct fs_place *p, const char *node, uint64_t held,
 		    uint64_t stored)
 {
 	json_t *row = json_pack("{s:s,s:I,s:I}", "node", node, "held_bytes", (json_int_t)held,
@@ -167,8 +167,8 @@ static void add_row(struct fs_rows *rows, const struct place *p, const char *nod
 }
 
 /* What is small enough is in the metadata, which every node has. */
-static void add_rows(const struct cli *cli, struct fs_rows *rows, const struct place *p,
-		     const struct holders *h)
+static void add_rows(const struct cli *cli, struct fs_rows *rows, const struct fs_place *p,
+		     const struct file_holders *h)
 {
 	for (uint32_t i = 0; i < cli->conf->nodes_n; i++) {
 		const struct conf_node *node = &cli->conf->nodes[i];
@@ -184,7 +184,7 @@ static void add_rows(const struct cli *cli, struct fs_rows *rows, const struct p
 }
 
 /* Returns the exit code that fits. */
-static int warn(const struct place *p, const struct holders *h)
+static int warn(const struct fs_place *p, const struct file_holders *h)
 {
 	char few[16], none[16];
 
@@ -213,7 +213,7 @@ static int run_where(struct cli *cli)
 	};
 	struct fs_rows rows;
 	struct err e = {0};
-	struct place place;
+	struct fs_place place;
 	struct fs_attr a;
 	struct fs_run r;
 
@@ -223,7 +223,7 @@ static int run_where(struct cli *cli)
 	for (int i = 0; i < cli->argc && !r.over; i++) {
 		if (!fs_run_place(&r, cli->argv[i], false, &place))
 			continue;
-		struct holders h = {.copies = volume_copies(r.volume)};
+		struct file_holders h = {.copies = volume_copies(r.volume)};
 		int rc = find_file(&r, &place, &a, &e);
 		if (!rc)
 			rc = fs_pieces_each(&r, a.ino, &a, take_piece, &h, &e);

@@ -140,7 +140,7 @@ int fs_run_ask(struct fs_run *r, const struct fs_op *op, struct fs_reply *ret_re
 	return fs_run_errno(e, ret_reply->error, "");
 }
 
-int fs_run_find(struct fs_run *r, const struct place *p, bool follow, struct fs_reply *ret_reply,
+int fs_run_find(struct fs_run *r, const struct fs_place *p, bool follow, struct fs_reply *ret_reply,
 		struct err *e)
 {
 	struct fs_op op = {
@@ -158,9 +158,9 @@ int fs_run_find(struct fs_run *r, const struct place *p, bool follow, struct fs_
 	return fs_run_errno(e, ENOTDIR, "");
 }
 
-int fs_run_above(struct fs_run *r, const struct place *p, uint64_t *ret_ino, struct err *e)
+int fs_run_above(struct fs_run *r, const struct fs_place *p, uint64_t *ret_ino, struct err *e)
 {
-	struct place above = *p;
+	struct fs_place above = *p;
 	struct fs_reply reply;
 
 	above.path[place_above(p).n] = 0;
@@ -171,8 +171,8 @@ int fs_run_above(struct fs_run *r, const struct place *p, uint64_t *ret_ino, str
 	return rc;
 }
 
-bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what, const struct place *p,
-		   const struct place *to)
+bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what,
+		   const struct fs_place *p, const struct fs_place *to)
 {
 	struct buf names;
 
@@ -194,10 +194,10 @@ bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what, cons
 	return true;
 }
 
-bool fs_run_place(struct fs_run *r, const char *text, bool directory, struct place *ret_place)
+bool fs_run_place(struct fs_run *r, const char *text, bool directory, struct fs_place *ret_place)
 {
 	struct err e = {0};
-	struct place root = {0};
+	struct fs_place root = {0};
 	int rc = 0;
 
 	if (directory && place_volume(text, root.volume, NULL) == 0)

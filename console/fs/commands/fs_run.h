@@ -17,7 +17,7 @@
 struct fs_run {
 	struct cli *cli;
 	struct volume *volume; /* that was used last; NULL: none yet */
-	struct content *content;
+	struct fs_content *content;
 	struct buf body; /* of the last answer */
 	int code;	 /* the command's exit code so far */
 	bool over;	 /* going on makes no sense */
@@ -66,18 +66,18 @@ int fs_run_errno(struct err *e, int number, const char *hint);
 
 /* What is at this place. `follow`: a symbolic link at its end is followed, as it is if the path
  * ends with a slash. */
-int fs_run_find(struct fs_run *r, const struct place *p, bool follow, struct fs_reply *ret_reply,
+int fs_run_find(struct fs_run *r, const struct fs_place *p, bool follow, struct fs_reply *ret_reply,
 		struct err *e);
 /* The same for the directory in which it is or would be. ENOTDIR. */
-int fs_run_above(struct fs_run *r, const struct place *p, uint64_t *ret_ino, struct err *e);
+int fs_run_above(struct fs_run *r, const struct fs_place *p, uint64_t *ret_ino, struct err *e);
 
 /* Reports a failure to "remove" or the like, perhaps "to" another place, which may be NULL. Returns
  * false if the command is to end. */
-bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what, const struct place *p,
-		   const struct place *to);
+bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what,
+		   const struct fs_place *p, const struct fs_place *to);
 /* Parses and uses the file system of an argument; on failure tells it and returns false.
  * `directory`: the name of a file system alone is its root. */
-bool fs_run_place(struct fs_run *r, const char *text, bool directory, struct place *ret_place);
+bool fs_run_place(struct fs_run *r, const char *text, bool directory, struct fs_place *ret_place);
 
 /* "drwxr-xr-x" */
 void fs_mode_text(uint32_t mode, char ret_text[11]);

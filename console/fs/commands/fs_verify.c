@@ -19,7 +19,7 @@ enum copy {
 	COPY_STRANDED, /* its node has been down for so long that it does not count */
 };
 
-struct page {
+struct verify_page {
 	struct fs_run *run;
 	struct fs_chunk chunks[PAGE];
 	enum copy copies[PAGE][FS_COPIES_MAX];
@@ -30,7 +30,7 @@ struct page {
 
 /* One node's part of a page. */
 struct share {
-	struct page *page;
+	struct verify_page *page;
 	uint32_t node;
 	bool away; /* it does not answer, so it is not asked again */
 	pthread_t thread;
@@ -124,13 +124,14 @@ static void verify_page(struct share *shares, size_t n)
 	}
 }
 
-static void note(struct page *p, const struct fs_chunk *c, uint32_t k, enum fs_copy_state state)
+static void note(struct verify_page *p, const struct fs_chunk *c, uint32_t k,
+		 enum fs_copy_state state)
 {
 	fs_copy_put(&p->findings,
 		    &(struct fs_copy){c->session, c->number, c->copies[k].node, state});
 }
 
-static uint32_t count(const struct page *p, size_t i, enum copy what)
+static uint32_t count(const struct verify_page *p, size_t i, enum copy what)
 {
 	uint32_t n = 0;
 
@@ -140,7 +141,7 @@ static uint32_t count(const struct page *p, size_t i, enum copy what)
 }
 
 /* Lists a chunk's bad copies, and repairs them from node `source` unless that is 0. */
-static void take_bad(struct page *p, size_t i, bool needed, uint32_t source,
+static void take_bad(struct verify_page *p, size_t i, bool needed, uint32_t source,
 		     struct fs_bad_chunk *bad, struct err *why)
 {
 	const struct fs_chunk *c = &p->chunks[i];
@@ -162,7 +163,7 @@ static void take_bad(struct page *p, size_t i, bool needed, uint32_t source,
 
 /* Records that copies which the metadata call bad are good, as far as they are needed. The others
  * were moved away on purpose. */
-static void take_recovered(struct page *p, size_t i, uint32_t wanted)
+static void take_recovered(struct verify_page *p, size_t i, uint32_t wanted)
 {
 	const struct fs_chunk *c = &p->chunks[i];
 	uint32_t counted = count(p, i, COPY_UNKNOWN);
@@ -177,7 +178,7 @@ static void take_recovered(struct page *p, size_t i, uint32_t wanted)
 	}
 }
 
-static void judge(struct page *p, size_t i, bool repair, struct fs_verified *v)
+static void judge(struct verify_page *p, size_t i, bool repair, struct fs_verified *v)
 {
 	const struct fs_chunk *c = &p->chunks[i];
 	struct fs_bad_chunk bad = {.session = c->session, .number = c->number};
@@ -209,7 +210,7 @@ static void judge(struct page *p, size_t i, bool repair, struct fs_verified *v)
 }
 
 /* A failure does not change the result: the nodes report their bad copies too. */
-static void record(struct page *p)
+static void record(struct verify_page *p)
 {
 	const struct fs_op op = {.verb = FS_COPY, .data = buf_slice(&p->findings)};
 	struct fs_reply reply;
@@ -220,7 +221,7 @@ static void record(struct page *p)
 	buf_clear(&p->findings);
 }
 
-static int read_page(struct page *p, uint64_t *session, uint64_t *number, bool *ret_more,
+static int read_page(struct verify_page *p, uint64_t *session, uint64_t *number, bool *ret_more,
 		     struct err *e)
 {
 	const struct fs_op op = {.verb = FS_CHUNKS,
@@ -249,7 +250,7 @@ static int read_page(struct page *p, uint64_t *session, uint64_t *number, bool *
 
 /* Sets `gone` if the chunk was replaced or removed after the page was read, since its copies may
  * then have been deleted. */
-static int refresh(struct page *p, size_t i, struct err *e)
+static int refresh(struct verify_page *p, size_t i, struct err *e)
 {
 	struct fs_chunk *c = &p->chunks[i], now;
 	const struct fs_op op = {
@@ -266,7 +267,7 @@ static int refresh(struct page *p, size_t i, struct err *e)
 }
 
 /* Before anybody has looked. What a former member has does not count. */
-static void expect_copies(struct page *p, size_t i)
+static void expect_copies(struct verify_page *p, size_t i)
 {
 	static const enum copy expected[] = {[FS_COPY_GOOD] = COPY_UNKNOWN,
 					     [FS_COPY_BAD] = COPY_KNOWN,
@@ -285,7 +286,7 @@ int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struc
 {
 	const struct cluster_conf *conf = r->cli->conf;
 	struct share shares[CONF_NODES_MAX] = {0};
-	struct page *p = malloc(sizeof *p);
+	struct verify_page *p = malloc(sizeof *p);
 	uint64_t session = 0, number = 0;
 	bool more = true;
 	int rc = 0;

@@ -10,7 +10,7 @@
 #define BYTES_WORTH (1u << 20) /* or bytes, and none is under way */
 #define PIECES_MAX 16000       /* the store's limit for one request */
 
-struct group {
+struct op_group {
 	fstree_changed *done;
 	void *item;
 	unsigned n;
@@ -22,7 +22,7 @@ struct fstree_sheet {
 	struct fstree_batch *batch;
 	struct buf ops;
 	unsigned n, groups_n, pieces;
-	struct group groups[FS_OPS_MAX];
+	struct op_group groups[FS_OPS_MAX];
 	int errors[FS_OPS_MAX];
 	struct err why;
 };
@@ -38,7 +38,7 @@ static void finish(struct fstree_sheet *s, struct fstree_run *r)
 	unsigned at = 0;
 
 	for (unsigned i = 0; i < s->groups_n; i++) {
-		const struct group *g = &s->groups[i];
+		const struct op_group *g = &s->groups[i];
 		g->done(r, g->item, s->why.code || !r ? NULL : &s->errors[at], g->n);
 		at += g->n;
 	}
@@ -183,7 +183,7 @@ void fstree_change(struct fstree_batch *b, struct fs_op *ops, unsigned n, unsign
 		done(b->run, item, too_large ? &error : NULL, too_large);
 		return;
 	}
-	s->groups[s->groups_n++] = (struct group){done, item, n};
+	s->groups[s->groups_n++] = (struct op_group){done, item, n};
 	s->n += n;
 	s->pieces += pieces;
 	if (is_worth_it(s))

@@ -20,15 +20,15 @@ struct linked {
 };
 
 /* Another name. */
-struct name {
-	struct name *next;
+struct get_link {
+	struct get_link *next;
 	const struct linked *file;
 	char *directory, *name, *path;
 };
 
 struct get_links {
 	struct linked *files[BUCKETS];
-	struct name *names, **end;
+	struct get_link *names, **end;
 };
 
 /* Opens a directory below the destination without following links. */
@@ -73,11 +73,11 @@ static void add_file(struct get *g, struct linked **at, const struct get_directo
 static void add_name(struct get *g, const struct linked *file,
 		     const struct get_directory *directory, const char *name)
 {
-	struct name *more = calloc(1, sizeof *more);
+	struct get_link *more = calloc(1, sizeof *more);
 
 	if (more) {
-		*more = (struct name){NULL, file, strdup(directory->path), strdup(name),
-				      strdup(buf_str(&g->path))};
+		*more = (struct get_link){NULL, file, strdup(directory->path), strdup(name),
+					  strdup(buf_str(&g->path))};
 		*g->links->end = more;
 		g->links->end = &more->next;
 	}
@@ -106,7 +106,7 @@ bool get_link_known(struct get *g, const struct get_directory *directory, const 
 	return file != NULL;
 }
 
-static int link_one(struct get *g, const struct name *name)
+static int link_one(struct get *g, const struct get_link *name)
 {
 	char temp[FSTREE_TEMP_MAX];
 	int from = open_below(g, name->file->directory), to = open_below(g, name->directory);
@@ -129,7 +129,7 @@ static int link_one(struct get *g, const struct name *name)
 
 void get_links_finish(struct get *g)
 {
-	for (const struct name *name = g->links ? g->links->names : NULL;
+	for (const struct get_link *name = g->links ? g->links->names : NULL;
 	     name && fstree_ok(&g->run); name = name->next) {
 		int error = link_one(g, name);
 		if (error)
@@ -155,7 +155,7 @@ void get_links_free(struct get *g)
 		}
 	}
 	while (l && l->names) {
-		struct name *name = l->names;
+		struct get_link *name = l->names;
 		l->names = name->next;
 		free(name->directory);
 		free(name->name);
@@ -168,7 +168,7 @@ void get_links_free(struct get *g)
 /* --- directories --- */
 
 /* Kept in get.directories, with the directory's path behind it. */
-struct end {
+struct get_dir_attrs {
 	uint32_t mode, uid, gid;
 	uint32_t path_bytes; /* with its NUL */
 	int64_t atime_ns, mtime_ns;
@@ -177,7 +177,7 @@ struct end {
 void get_directory_end(struct get *g, const struct get_directory *directory,
 		       const struct fs_attr *attr)
 {
-	struct end end = {
+	struct get_dir_attrs end = {
 		.mode = attr->mode,
 		.uid = attr->uid,
 		.gid = attr->gid,
@@ -192,7 +192,7 @@ void get_directory_end(struct get *g, const struct get_directory *directory,
 		fail(g);
 }
 
-static int settle(const struct get *g, const struct end *end, const char *path)
+static int settle(const struct get *g, const struct get_dir_attrs *end, const char *path)
 {
 	struct timespec times[2] = {get_time(end->atime_ns), get_time(end->mtime_ns)};
 	int fd = open_below(g, path);
@@ -211,7 +211,7 @@ static int settle(const struct get *g, const struct end *end, const char *path)
  * which may not let anybody in then. */
 void get_directories_finish(struct get *g)
 {
-	struct end end;
+	struct get_dir_attrs end;
 
 	for (size_t at = 0; at < g->dirs.len && fstree_ok(&g->run); at += end.path_bytes) {
 		memcpy(&end, g->dirs.data + at, sizeof end);

@@ -27,7 +27,7 @@ struct get_file {
 	struct err why; /* of the contents */
 };
 
-struct part {
+struct download_part {
 	struct fstree_letter letter;
 	struct get_file *file;
 	struct fs_piece piece;
@@ -224,7 +224,7 @@ static int write_at(int fd, const uint8_t *p, size_t n, uint64_t offset)
 /* --- contents in chunks --- */
 
 /* The part's chunk may have been replaced by compaction. */
-static void reload(struct part *part, const struct fstree_run *r)
+static void reload(struct download_part *part, const struct fstree_run *r)
 {
 	part->memory = blob_new(NULL, (uint32_t)part->piece.length);
 	if (!part->memory || file_map_reload(r->t->volume, r->t->content, &part->file->attr,
@@ -236,7 +236,7 @@ static void reload(struct part *part, const struct fstree_run *r)
 
 static void arrived(struct fstree_letter *letter, struct fstree_run *r)
 {
-	struct part *part = (struct part *)letter;
+	struct download_part *part = (struct download_part *)letter;
 	struct get_file *f = r ? part->file : NULL;
 
 	if (f) {
@@ -260,7 +260,7 @@ static void arrived(struct fstree_letter *letter, struct fstree_run *r)
 
 static void on_loaded(void *ctx, int status, struct slice bytes, const struct err *why)
 {
-	struct part *part = ctx;
+	struct download_part *part = ctx;
 
 	if (status)
 		part->why = *why;
@@ -277,7 +277,7 @@ static void start_part(struct get_file *f, const struct fs_piece *piece)
 
 	while ((g->bytes + n > GET_BYTES_MAX || g->parts >= GET_PARTS_MAX) && fstree_ok(&g->run))
 		fstree_receive(&g->run, true);
-	struct part *part = fstree_ok(&g->run) ? calloc(1, sizeof *part) : NULL;
+	struct download_part *part = fstree_ok(&g->run) ? calloc(1, sizeof *part) : NULL;
 	if (!part) {
 		err_set(&f->why, ERR_NOMEM, "no memory for the contents of files");
 		return;

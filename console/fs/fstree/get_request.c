@@ -10,7 +10,7 @@
 #define REQUESTS_MAX 4
 #define BODY_BYTES_MAX (64u << 20)
 
-struct item {
+struct get_item {
 	struct get_directory *directory;
 	char *name, *path; /* one allocation */
 };
@@ -19,7 +19,7 @@ struct get_request {
 	struct fstree_letter letter;
 	struct get_request *next_ready;
 	unsigned n, weight;
-	struct item items[WEIGHT_MAX];
+	struct get_item items[WEIGHT_MAX];
 	struct fs_op ops[2 * WEIGHT_MAX]; /* contents and names of attributes, of each */
 	struct fs_reply replies[2 * WEIGHT_MAX];
 	struct buf body; /* what the replies point to */
@@ -54,7 +54,7 @@ static void arrived(struct fstree_letter *letter, struct fstree_run *r)
 	g->ready = q;
 }
 
-static void write_item(struct get *g, const struct item *item, const struct fs_reply *map,
+static void write_item(struct get *g, const struct get_item *item, const struct fs_reply *map,
 		       struct slice attributes)
 {
 	if (map->error)
@@ -170,8 +170,8 @@ void get_entry(struct get *g, struct get_directory *directory, const char *name,
 	if (!fstree_ok(&g->run))
 		return;
 	strcpy(text, name);
-	struct item *item = &q->items[q->n];
-	*item = (struct item){get_directory_ref(directory), text, text + strlen(name) + 1};
+	struct get_item *item = &q->items[q->n];
+	*item = (struct get_item){get_directory_ref(directory), text, text + strlen(name) + 1};
 	strcpy(item->path, path);
 	q->ops[2 * q->n] =
 		(struct fs_op){.verb = S_ISREG(attr->mode) ? FS_MAP : FS_STAT, .ino = attr->ino};

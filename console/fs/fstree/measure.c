@@ -9,7 +9,7 @@
 #define MAPS_AT_ONCE 32
 
 /* What was counted: a hash table of numbers, 0: free. */
-struct seen {
+struct counted_set {
 	uint64_t *table;
 	size_t n, cap;
 };
@@ -18,7 +18,7 @@ struct measuring {
 	struct fstree_run run;
 	struct buf path;
 	fstree_dir *directory;
-	struct seen linked, chunks;
+	struct counted_set linked, chunks;
 	struct fs_op maps[MAPS_AT_ONCE]; /* of the current directory's files, not yet sent */
 	size_t maps_n;
 	struct buf body;
@@ -26,7 +26,7 @@ struct measuring {
 
 /* --- what several names or files share --- */
 
-static uint64_t *place_of(const struct seen *s, uint64_t number)
+static uint64_t *place_of(const struct counted_set *s, uint64_t number)
 {
 	size_t at = number * UINT64_C(0x9e3779b97f4a7c15) % s->cap;
 
@@ -35,9 +35,9 @@ static uint64_t *place_of(const struct seen *s, uint64_t number)
 	return &s->table[at];
 }
 
-static bool grow(struct seen *s)
+static bool grow(struct counted_set *s)
 {
-	struct seen more = {.n = s->n, .cap = s->cap ? s->cap * 2 : 1024};
+	struct counted_set more = {.n = s->n, .cap = s->cap ? s->cap * 2 : 1024};
 
 	if (!(more.table = calloc(more.cap, sizeof *more.table)))
 		return false;
@@ -50,7 +50,7 @@ static bool grow(struct seen *s)
 	return true;
 }
 
-static bool is_first(struct measuring *m, struct seen *s, uint64_t number)
+static bool is_first(struct measuring *m, struct counted_set *s, uint64_t number)
 {
 	if (s->n * 2 >= s->cap && !grow(s)) {
 		fstree_no_memory(&m->run, "no memory to measure so many files");

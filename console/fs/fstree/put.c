@@ -25,14 +25,14 @@ static size_t path_add(struct put *p, const char *name)
 /* --- one directory --- */
 
 /* Some names of a directory, and what is there under the same names. */
-struct names {
+struct put_names {
 	struct buf text; /* each ended by a NUL */
 	unsigned n;
 	struct fs_attr there[NAMES_AT_ONCE]; /* ino 0: nothing */
 };
 
 /* false: the directory has no more. */
-static bool read_names(DIR *dir, struct names *names)
+static bool read_names(DIR *dir, struct put_names *names)
 {
 	struct dirent *entry = NULL;
 
@@ -47,7 +47,7 @@ static bool read_names(DIR *dir, struct names *names)
 	return entry != NULL;
 }
 
-static void look_there(struct put *p, struct names *names, uint64_t directory)
+static void look_there(struct put *p, struct put_names *names, uint64_t directory)
 {
 	struct fs_op *ops = calloc(names->n + 1, sizeof *ops);
 	struct fs_reply *replies = calloc(names->n + 1, sizeof *replies);
@@ -75,7 +75,8 @@ static void look_there(struct put *p, struct names *names, uint64_t directory)
 
 static void put_any(struct put *p, int dir, const char *name, const struct put_place *at);
 
-static void put_names(struct put *p, int dir, struct names *names, uint64_t directory, bool fresh)
+static void put_names(struct put *p, int dir, struct put_names *names, uint64_t directory,
+		      bool fresh)
 {
 	const char *name = (const char *)names->text.data;
 
@@ -98,7 +99,7 @@ static void put_inside(struct put *p, int fd, uint64_t directory, bool fresh)
 {
 	int own = dup(fd);
 	DIR *dir = own < 0 ? NULL : fdopendir(own);
-	struct names *names = malloc(sizeof *names);
+	struct put_names *names = malloc(sizeof *names);
 	bool more = dir && names;
 
 	if (!more)
@@ -195,7 +196,7 @@ static bool is_contents(struct slice last)
 static void put_into(struct put *p, const char *from, uint64_t directory)
 {
 	struct slice last = fstree_last_name(from);
-	struct names *names;
+	struct put_names *names;
 	struct stat st;
 
 	if (!is_contents(last)) {

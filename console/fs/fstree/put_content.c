@@ -28,7 +28,7 @@ struct put_upload {
 	bool broken;
 };
 
-struct part {
+struct upload_part {
 	struct put_upload *upload;
 	uint64_t offset;
 	uint32_t length, chunk_offset;
@@ -41,7 +41,7 @@ struct put_parcel {
 	struct fs_piece piece;
 	struct err why;
 	unsigned parts_n;
-	struct part parts[];
+	struct upload_part parts[];
 };
 
 static void no_memory(struct put *p)
@@ -213,7 +213,7 @@ void put_upload_end(struct put_upload *u, uint64_t size, bool broken)
 
 /* --- parcels --- */
 
-static void part_stored(const struct part *part, const struct put_parcel *parcel)
+static void part_stored(const struct upload_part *part, const struct put_parcel *parcel)
 {
 	struct put_upload *u = part->upload;
 	struct fs_piece piece = parcel->piece;
@@ -323,7 +323,7 @@ static ssize_t read_all(int fd, uint8_t *to, size_t n, uint64_t offset)
 
 static void add_part(struct put_parcel *parcel, struct put_upload *u, uint64_t offset, size_t n)
 {
-	parcel->parts[parcel->parts_n++] = (struct part){u, offset, (uint32_t)n, parcel->n};
+	parcel->parts[parcel->parts_n++] = (struct upload_part){u, offset, (uint32_t)n, parcel->n};
 	parcel->n += (uint32_t)n;
 	u->pending++;
 }
@@ -337,7 +337,7 @@ static ssize_t read_small(struct put_upload *u, int fd, uint64_t offset, size_t 
 	if (!p->open_bytes)
 		p->open_bytes = malloc(CHUNK_BYTES_MAX);
 	if (!p->open)
-		p->open = calloc(1, sizeof *p->open + PARTS_MAX * sizeof(struct part));
+		p->open = calloc(1, sizeof *p->open + PARTS_MAX * sizeof(struct upload_part));
 	if (!p->open || !p->open_bytes)
 		return -ENOMEM;
 	ssize_t got = read_all(fd, p->open_bytes + p->open->n, n, offset);
@@ -348,7 +348,7 @@ static ssize_t read_small(struct put_upload *u, int fd, uint64_t offset, size_t 
 
 static ssize_t read_large(struct put_upload *u, int fd, uint64_t offset, size_t n)
 {
-	struct put_parcel *parcel = calloc(1, sizeof *parcel + sizeof(struct part));
+	struct put_parcel *parcel = calloc(1, sizeof *parcel + sizeof(struct upload_part));
 	struct blob *bytes = blob_new(NULL, (uint32_t)n);
 	ssize_t got = parcel && bytes ? read_all(fd, bytes->data, n, offset) : -ENOMEM;
 

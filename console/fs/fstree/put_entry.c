@@ -43,7 +43,7 @@ struct fs_op put_make_op(const struct put *p, const struct stat *st, uint64_t in
 
 enum item_kind { ITEM_FILE, ITEM_DIR, ITEM_MORE };
 
-struct item {
+struct put_item {
 	enum item_kind kind; /* what is counted */
 	bool temporary;	     /* the last operation removes a temporary name, if it is still there */
 	uint64_t bytes;
@@ -71,7 +71,7 @@ const char *put_reason(int error)
 }
 
 /* A file that was made but got no contents, for lack of space, must not stay. */
-static void remove_incomplete(struct fstree_run *r, const struct item *item)
+static void remove_incomplete(struct fstree_run *r, const struct put_item *item)
 {
 	struct fs_op op = {
 		.verb = FS_REMOVE, .ino = item->directory, .name = slice_str(item->name)};
@@ -87,7 +87,7 @@ static void remove_incomplete(struct fstree_run *r, const struct item *item)
 
 static void made(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
 {
-	struct item *item = ctx;
+	struct put_item *item = ctx;
 	int error = 0;
 
 	for (unsigned i = 0; errors && i < n - item->temporary && !error; i++)
@@ -104,10 +104,10 @@ static void made(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
 	free(item);
 }
 
-static struct item *item_new(struct put *p, enum item_kind kind, const char *path)
+static struct put_item *item_new(struct put *p, enum item_kind kind, const char *path)
 {
 	size_t n = strlen(path) + 1;
-	struct item *item = malloc(sizeof *item + n);
+	struct put_item *item = malloc(sizeof *item + n);
 
 	if (!item) {
 		fstree_no_memory(&p->run, "no memory to put files");
@@ -123,7 +123,7 @@ static struct item *item_new(struct put *p, enum item_kind kind, const char *pat
 void put_made_at(struct put *p, const struct put_place *at, const char *temp, struct fs_op *ops,
 		 unsigned n, unsigned pieces, uint64_t bytes, const char *path)
 {
-	struct item *item = item_new(p, ITEM_FILE, path);
+	struct put_item *item = item_new(p, ITEM_FILE, path);
 
 	if (!item)
 		return;
@@ -176,7 +176,7 @@ void put_at(struct put *p, const struct put_place *at, struct fs_op *ops, unsign
 
 void put_more(struct put *p, struct fs_op *ops, unsigned n, unsigned pieces, const char *path)
 {
-	struct item *item = item_new(p, ITEM_MORE, path);
+	struct put_item *item = item_new(p, ITEM_MORE, path);
 
 	if (item)
 		fstree_change(&p->batch, ops, n, pieces, made, item);
@@ -229,7 +229,7 @@ uint64_t put_directory(struct put *p, const struct stat *st, const struct put_pl
 		fstree_problem(&p->run, path, "%s", put_reason(ENOTDIR));
 		return 0;
 	}
-	struct item *item = item_new(p, ITEM_DIR, path);
+	struct put_item *item = item_new(p, ITEM_DIR, path);
 	if (!item || volume_inode(p->run.t->volume, &ino, &why)) {
 		free(item);
 		fstree_fail(&p->run, &why);
@@ -246,7 +246,7 @@ uint64_t put_directory(struct put *p, const struct stat *st, const struct put_pl
 }
 
 /* Kept in put.directories, with the path behind it. */
-struct end {
+struct put_dir_attrs {
 	uint64_t ino;
 	uint32_t mode, uid, gid;
 	uint32_t path_bytes; /* with its NUL */
@@ -256,7 +256,7 @@ struct end {
 void put_directory_end(struct put *p, int fd, const struct stat *st, uint64_t ino)
 {
 	const char *path = buf_str(&p->path);
-	struct end end = {
+	struct put_dir_attrs end = {
 		.ino = ino,
 		.mode = st->st_mode,
 		.uid = st->st_uid,
@@ -279,7 +279,7 @@ void put_directory_end(struct put *p, int fd, const struct stat *st, uint64_t in
 
 void put_directories_finish(struct put *p)
 {
-	struct end end;
+	struct put_dir_attrs end;
 
 	if (!buf_ok(&p->dirs)) {
 		fstree_no_memory(&p->run, "no memory for directory timestamps");

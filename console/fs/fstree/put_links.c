@@ -14,8 +14,8 @@ struct linked {
 };
 
 /* Another name, which is made at the end. */
-struct name {
-	struct name *next;
+struct put_link {
+	struct put_link *next;
 	uint64_t ino;
 	struct put_place at;
 	char *path;
@@ -24,7 +24,7 @@ struct name {
 
 struct put_links {
 	struct linked *files[BUCKETS];
-	struct name *names, **end;
+	struct put_link *names, **end;
 };
 
 static struct linked **bucket(struct put_links *l, const struct stat *st)
@@ -45,7 +45,7 @@ bool put_link_known(struct put *p, const struct stat *st, const struct put_place
 		file = file->next;
 	if (!file)
 		return false;
-	struct name *name = calloc(1, sizeof *name);
+	struct put_link *name = calloc(1, sizeof *name);
 	if (!name || !(name->path = strdup(buf_str(&p->path)))) {
 		free(name);
 		fail(p);
@@ -78,7 +78,7 @@ void put_link_add(struct put *p, const struct stat *st, uint64_t ino)
 
 void put_links_finish(struct put *p)
 {
-	for (struct name *name = p->links ? p->links->names : NULL; name && fstree_ok(&p->run);
+	for (struct put_link *name = p->links ? p->links->names : NULL; name && fstree_ok(&p->run);
 	     name = name->next) {
 		struct fs_op ops[3] = {{.verb = FS_LINK, .ino = name->ino}};
 		put_at(p, &name->at, ops, 1, 0, 0, name->path);
@@ -97,7 +97,7 @@ void put_links_free(struct put *p)
 		}
 	}
 	while (l && l->names) {
-		struct name *name = l->names;
+		struct put_link *name = l->names;
 		l->names = name->next;
 		free(name->path);
 		free(name);

@@ -13,7 +13,7 @@ struct removal {
 	struct buf path;
 };
 
-struct item {
+struct remove_item {
 	bool directory;
 	uint64_t bytes;
 	char path[];
@@ -21,7 +21,7 @@ struct item {
 
 static void removed(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
 {
-	struct item *item = ctx;
+	struct remove_item *item = ctx;
 
 	(void)n;
 	if (r && errors && errors[0] && errors[0] != ENOENT) {
@@ -43,7 +43,7 @@ static void remove_entry(struct removal *w, uint64_t directory, struct slice nam
 	bool is_dir = S_ISDIR(attr->mode);
 	struct fs_op op = {
 		.verb = FS_REMOVE, .ino = directory, .name = name, .flags = is_dir ? FS_DIR : 0};
-	struct item *item = malloc(sizeof *item + w->path.len + 1);
+	struct remove_item *item = malloc(sizeof *item + w->path.len + 1);
 
 	if (!item) {
 		fstree_no_memory(&w->run, "no memory to remove files");

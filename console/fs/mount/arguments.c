@@ -19,7 +19,7 @@ static bool is_fixed(const char *option)
 	       strncmp(option, "max_read=", 9) == 0 || strcmp(option, "default_permissions") == 0;
 }
 
-static int take_option(struct arguments *a, const char *option, bool lenient, struct err *e)
+static int take_option(struct mount_arguments *a, const char *option, bool lenient, struct err *e)
 {
 	static const char *const kernel[] = {"ro",	   "nosuid",  "suid", "nodev",	 "dev",
 					     "noexec",	   "exec",    "sync", "noatime", "async",
@@ -55,7 +55,7 @@ static int take_option(struct arguments *a, const char *option, bool lenient, st
 	return 0;
 }
 
-static int take_options(struct arguments *a, const char *list, bool lenient, struct err *e)
+static int take_options(struct mount_arguments *a, const char *list, bool lenient, struct err *e)
 {
 	char copy[CONF_PATH_MAX + 512], *rest = copy, *option;
 	int rc = 0;
@@ -102,14 +102,14 @@ static void drop_helper_defaults(int argc, char **argv)
 			added);
 }
 
-int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, struct err *e)
+int arguments_parse(int argc, char **argv, struct mount_arguments *ret_arguments, struct err *e)
 {
 	static const struct option longs[] = {{"config", required_argument, NULL, 'c'},
 					      {"foreground", no_argument, NULL, 'F'},
 					      {"help", no_argument, NULL, 'h'},
 					      {"version", no_argument, NULL, 'V'},
 					      {0}};
-	struct arguments a = {0};
+	struct mount_arguments a = {0};
 	const char *lists[8];
 	size_t lists_n = 0;
 	bool lenient = false, read_only = false;

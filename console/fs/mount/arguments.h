@@ -18,7 +18,7 @@
 
 #include <stdbool.h>
 
-struct arguments {
+struct mount_arguments {
 	const char *name;
 	const char *directory;
 	char config[CONF_PATH_MAX]; /* "": as for other commands */
@@ -28,6 +28,6 @@ struct arguments {
 };
 
 /* ERR_INVALID: one line that says what is right. */
-int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, struct err *e);
+int arguments_parse(int argc, char **argv, struct mount_arguments *ret_arguments, struct err *e);
 
 #endif

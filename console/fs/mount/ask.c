@@ -9,10 +9,10 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-struct ask *ask_new(fuse_req_t req, ask_answer *answer)
+struct mount_request *ask_new(fuse_req_t req, ask_answer *answer)
 {
 	const struct fuse_ctx *who = fuse_req_ctx(req);
-	struct ask *a = calloc(1, sizeof *a);
+	struct mount_request *a = calloc(1, sizeof *a);
 
 	if (!a) {
 		fuse_reply_err(req, ENOMEM);
@@ -26,7 +26,7 @@ struct ask *ask_new(fuse_req_t req, ask_answer *answer)
 	return a;
 }
 
-void ask_put(struct ask *a)
+void ask_put(struct mount_request *a)
 {
 	if (atomic_fetch_sub(&a->refs, 1) > 1)
 		return;
@@ -38,7 +38,7 @@ void ask_put(struct ask *a)
 static void answered(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		     const struct err *why)
 {
-	struct ask *a = ctx;
+	struct mount_request *a = ctx;
 
 	if (status)
 		a->answer(a, volume_errno(why), NULL, 0);
@@ -47,7 +47,7 @@ static void answered(void *ctx, int status, const struct fs_reply *replies, size
 	ask_put(a);
 }
 
-void ask_start(struct ask *a, const struct fs_op *ops, size_t n)
+void ask_start(struct mount_request *a, const struct fs_op *ops, size_t n)
 {
 	struct err e = {0};
 
@@ -57,7 +57,7 @@ void ask_start(struct ask *a, const struct fs_op *ops, size_t n)
 		answered(a, e.code, NULL, 0, &e);
 }
 
-void ask_fail(struct ask *a, int error)
+void ask_fail(struct mount_request *a, int error)
 {
 	if (error == ENOENT || error == ESTALE) {
 		error = ESTALE;
@@ -68,16 +68,16 @@ void ask_fail(struct ask *a, int error)
 
 /* --- attributes --- */
 
-static void resume(struct waiting *w)
+static void resume(struct inode_waiter *w)
 {
-	struct ask *a = (struct ask *)w;
+	struct mount_request *a = (struct mount_request *)w;
 
 	a->then(a);
 	ask_put(a);
 }
 
-bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const struct fs_reply *map,
-	       void (*then)(struct ask *a))
+bool ask_learn(struct mount_request *a, uint64_t ino, const struct fs_attr *attr,
+	       const struct fs_reply *map, void (*then)(struct mount_request *a))
 {
 	struct learning *l = &a->learning;
 	enum learned how = LEARNED;
@@ -111,7 +111,8 @@ bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const st
 	return how != LEARN_NEVER;
 }
 
-void ask_learn_change(struct ask *a, const struct fs_attr *attr, void (*then)(struct ask *a))
+void ask_learn_change(struct mount_request *a, const struct fs_attr *attr,
+		      void (*then)(struct mount_request *a))
 {
 	pthread_mutex_lock(&a->inode->lock);
 	if (!a->inode->learned_us)
@@ -160,7 +161,7 @@ double ask_fresh_s(uint64_t asked_us)
 /* A larger size must not reach the kernel while it may have a padded page (pages.h). Returns
  * whether the reply waits for that. A truncation cannot wait: the kernel writes back no mapped page
  * during it. */
-static bool extends_first(struct ask *a)
+static bool extends_first(struct mount_request *a)
 {
 	bool padded = a->inode->padded_from != UINT64_MAX || a->inode->bypassing;
 
@@ -172,7 +173,7 @@ static bool extends_first(struct ask *a)
 	return true;
 }
 
-void ask_reply(struct ask *a, void (*send)(struct ask *a))
+void ask_reply(struct mount_request *a, void (*send)(struct mount_request *a))
 {
 	const struct learning *l = &a->learning;
 	struct inode *i = a->inode;
@@ -195,22 +196,22 @@ void ask_reply(struct ask *a, void (*send)(struct ask *a))
 		send(a);
 }
 
-static void send_entry(struct ask *a)
+static void send_entry(struct mount_request *a)
 {
 	fuse_reply_entry(a->req, &a->entry);
 }
 
-static void send_attr(struct ask *a)
+static void send_attr(struct mount_request *a)
 {
 	fuse_reply_attr(a->req, &a->entry.attr, a->entry.attr_timeout);
 }
 
-void ask_reply_entry(struct ask *a)
+void ask_reply_entry(struct mount_request *a)
 {
 	ask_reply(a, send_entry);
 }
 
-void ask_reply_attr(struct ask *a)
+void ask_reply_attr(struct mount_request *a)
 {
 	ask_reply(a, send_attr);
 }

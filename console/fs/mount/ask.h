@@ -7,20 +7,20 @@
 
 #include "console/fs/mount/inode.h"
 
-struct ask;
+struct mount_request;
 
 /* Answers the kernel, or continues with ask_start or ask_learn. `error` is an errno for the request
  * as a whole, or that of its first operation; with it `r` may be NULL. */
-typedef void ask_answer(struct ask *a, int error, const struct fs_reply *r, size_t n);
+typedef void ask_answer(struct mount_request *a, int error, const struct fs_reply *r, size_t n);
 
-struct ask {
+struct mount_request {
 	struct learning learning; /* with the time of the last request */
 	atomic_uint refs;
 	fuse_req_t req;
 	struct mount *mount;
 	struct opener caller; /* `flags` as the kind of request needs them */
 	ask_answer *answer;
-	void (*then)(struct ask *a);
+	void (*then)(struct mount_request *a);
 	struct fuse_entry_param entry; /* for the reply */
 	/* As the kinds of requests need them. */
 	struct inode *inode; /* a reference, or NULL */
@@ -31,27 +31,28 @@ struct ask {
 };
 
 /* Answers ENOMEM and returns NULL if there is no memory. The caller ends with ask_put. */
-struct ask *ask_new(fuse_req_t req, ask_answer *answer);
-void ask_put(struct ask *a);
+struct mount_request *ask_new(fuse_req_t req, ask_answer *answer);
+void ask_put(struct mount_request *a);
 /* Reads see everything that has been committed. */
-void ask_start(struct ask *a, const struct fs_op *ops, size_t n);
+void ask_start(struct mount_request *a, const struct fs_op *ops, size_t n);
 
 /* Answers an error about an inode that the kernel has looked up. If it no longer exists, that is
  * ESTALE, after which the kernel resolves the path once more. That lookup asks the cluster. */
-void ask_fail(struct ask *a, int error);
+void ask_fail(struct mount_request *a, int error);
 
 /* Takes the attributes in the answer about inode `ino`, and the map in it if it has one, and calls
  * `then` once ask_reply may be called. false: the answer may be older than a change
  * of this mount, and `then` is not called; a->inode is set, so that asking again is safe. */
-bool ask_learn(struct ask *a, uint64_t ino, const struct fs_attr *attr, const struct fs_reply *map,
-	       void (*then)(struct ask *a));
+bool ask_learn(struct mount_request *a, uint64_t ino, const struct fs_attr *attr,
+	       const struct fs_reply *map, void (*then)(struct mount_request *a));
 /* The same for the answer to a change of a->inode, during which the kernel allows no other. */
-void ask_learn_change(struct ask *a, const struct fs_attr *attr, void (*then)(struct ask *a));
+void ask_learn_change(struct mount_request *a, const struct fs_attr *attr,
+		      void (*then)(struct mount_request *a));
 /* Calls `send` with a->entry: the learned inode with the unsaved changes of this mount. */
-void ask_reply(struct ask *a, void (*send)(struct ask *a));
+void ask_reply(struct mount_request *a, void (*send)(struct mount_request *a));
 /* Functions for `then`. */
-void ask_reply_entry(struct ask *a);
-void ask_reply_attr(struct ask *a);
+void ask_reply_entry(struct mount_request *a);
+void ask_reply_attr(struct mount_request *a);
 
 /* Attributes that are good for so many seconds. */
 struct fuse_entry_param ask_entry_of(const struct fs_attr *attr, double fresh_s);

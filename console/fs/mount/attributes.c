@@ -34,9 +34,9 @@ static bool outlives(struct inode *i)
 
 /* --- stat --- */
 
-static void answer_getattr(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_getattr(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
-	struct lookup last;
+	struct mount_lookup last;
 
 	(void)n;
 	if (!error) {
@@ -69,7 +69,7 @@ static void place_appends(struct handle *h)
 
 static void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	struct ask *a = ask_new(req, answer_getattr);
+	struct mount_request *a = ask_new(req, answer_getattr);
 	struct fs_attr attr;
 	double fresh_s;
 
@@ -163,7 +163,7 @@ static void apply(struct fs_attr *attr, const struct fs_op *op)
 }
 
 /* With the lock, which it gives back. The file is gone, and has no unsaved changes. */
-static void set_here(struct ask *a)
+static void set_here(struct mount_request *a)
 {
 	struct inode *i = a->inode;
 
@@ -179,7 +179,7 @@ static void set_here(struct ask *a)
 }
 
 /* With the lock, which it gives back. The file is being created: they go with its contents. */
-static void set_later(struct ask *a, uint64_t session)
+static void set_later(struct mount_request *a, uint64_t session)
 {
 	struct inode *i = a->inode;
 
@@ -193,7 +193,7 @@ static void set_later(struct ask *a, uint64_t session)
 	ask_reply_attr(a);
 }
 
-static void answer_setattr(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_setattr(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	struct inode *i = a->inode;
 
@@ -216,7 +216,7 @@ static void answer_setattr(struct ask *a, int error, const struct fs_reply *r, s
 	ask_learn_change(a, &r->attr, ask_reply_attr);
 }
 
-static void start_setattr(struct ask *a, struct handle *h)
+static void start_setattr(struct mount_request *a, struct handle *h)
 {
 	struct inode *i = a->inode;
 	struct err e = {0};
@@ -252,7 +252,7 @@ static void start_setattr(struct ask *a, struct handle *h)
 static void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int valid,
 		       struct fuse_file_info *fi)
 {
-	struct ask *a = ask_new(req, answer_setattr);
+	struct mount_request *a = ask_new(req, answer_setattr);
 
 	if (!a)
 		return;
@@ -270,7 +270,7 @@ static void op_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int vali
 
 /* --- extended attributes --- */
 
-static void answer_xattr(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_xattr(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	(void)n;
 	if (a->inode && error == ENODATA) {
@@ -312,7 +312,7 @@ static void start_xattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t
 		fuse_reply_err(req, ENODATA);
 		return;
 	}
-	struct ask *a = ask_new(req, answer_xattr);
+	struct mount_request *a = ask_new(req, answer_xattr);
 	if (!a) {
 		if (i)
 			inode_put(i);
@@ -337,7 +337,8 @@ static void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 	start_xattr(req, ino, NULL, size);
 }
 
-static void answer_xattr_change(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_xattr_change(struct mount_request *a, int error, const struct fs_reply *r,
+				size_t n)
 {
 	(void)r, (void)n;
 	dirs_forget(a->mount, a->ino);
@@ -366,7 +367,7 @@ static void change_xattr(fuse_req_t req, fuse_ino_t ino, struct fs_op *op)
 		pthread_mutex_unlock(&i->lock);
 		inode_put(i);
 	}
-	struct ask *a = ask_new(req, answer_xattr_change);
+	struct mount_request *a = ask_new(req, answer_xattr_change);
 	if (!a)
 		return;
 	a->ino = ino;

@@ -23,7 +23,7 @@ bool create_may_open(const struct opener *who, const struct fs_attr *attr)
 	return who->uid == 0 || ((has & needs) == needs && !(attr->mode & (S_ISUID | S_ISGID)));
 }
 
-static void send_create(struct ask *a)
+static void send_create(struct mount_request *a)
 {
 	/* The kernel subtracts the link that an unnamed file does not have. */
 	if (a->op.verb == FS_MAKE_UNNAMED)
@@ -31,13 +31,13 @@ static void send_create(struct ask *a)
 	handle_open(a->req, a->inode, a->caller.flags, &a->entry);
 }
 
-static void reply_create(struct ask *a)
+static void reply_create(struct mount_request *a)
 {
 	ask_reply(a, send_create);
 }
 
 /* With the inode's lock. */
-static void note_created(struct ask *a, const struct fs_attr *attr, uint64_t asked_us)
+static void note_created(struct mount_request *a, const struct fs_attr *attr, uint64_t asked_us)
 {
 	struct inode *i = a->inode;
 
@@ -52,10 +52,10 @@ static void note_created(struct ask *a, const struct fs_attr *attr, uint64_t ask
 
 /* --- at once --- */
 
-static void ask_make(struct ask *a);
+static void ask_make(struct mount_request *a);
 
 /* The name exists, and may be opened. */
-static void answer_existing(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_existing(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	(void)n;
 	if (error && error != ENOENT)
@@ -66,7 +66,7 @@ static void answer_existing(struct ask *a, int error, const struct fs_reply *r, 
 
 /* ESTALE makes the kernel resolve the path again and open the file itself. It does that only once,
  * so it is the last resort. */
-static void open_existing(struct ask *a, const struct fs_attr *attr)
+static void open_existing(struct mount_request *a, const struct fs_attr *attr)
 {
 	struct inode *open = inode_get(a->mount, attr->ino, false);
 	struct fs_op ops[2] = {
@@ -85,7 +85,7 @@ static void open_existing(struct ask *a, const struct fs_attr *attr)
 	ask_start(a, &ops[a->caller.flags & O_TRUNC ? 0 : 1], 1);
 }
 
-static void answer_make(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_make(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	bool named = a->op.verb == FS_MAKE;
 	uint64_t asked_us = a->learning.asked_us;
@@ -118,7 +118,7 @@ static void answer_make(struct ask *a, int error, const struct fs_reply *r, size
 	reply_create(a);
 }
 
-static void ask_make(struct ask *a)
+static void ask_make(struct mount_request *a)
 {
 	struct fs_op ops[2] = {a->op, {.verb = FS_STAT, .ino = a->op.ino}};
 
@@ -129,9 +129,9 @@ static void ask_make(struct ask *a)
 
 /* --- later --- */
 
-static bool may_wait(struct ask *a, struct fs_attr *ret_dir)
+static bool may_wait(struct mount_request *a, struct fs_attr *ret_dir)
 {
-	struct lookup last;
+	struct mount_lookup last;
 
 	lookup_last(a->mount, a->caller.thread, false, &last);
 	return (a->caller.flags & (O_TRUNC | O_EXCL | O_APPEND)) == O_TRUNC &&
@@ -143,7 +143,7 @@ static bool may_wait(struct ask *a, struct fs_attr *ret_dir)
 }
 
 /* The file exists here from now on, and on the cluster soon. */
-static bool make_later(struct ask *a, uint64_t session)
+static bool make_later(struct mount_request *a, uint64_t session)
 {
 	struct fs_attr directory;
 	int64_t now_ns = inode_now_ns();
@@ -176,7 +176,7 @@ static void op_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_
 		      struct fuse_file_info *fi)
 {
 	bool named = strcmp(name, "/") != 0;
-	struct ask *a = ask_new(req, answer_make);
+	struct mount_request *a = ask_new(req, answer_make);
 	struct err e = {0};
 	uint64_t session;
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <xxhash.h>
 
-struct known {
+struct cached_dir {
 	uint64_t ino; /* 0: unused */
 	uint64_t used;
 	uint64_t base;	 /* all changes up to this generation are known */
@@ -23,7 +23,7 @@ struct dirs {
 	pthread_mutex_t lock;
 	struct inode *making;
 	uint64_t uses;
-	struct known known[DIRS_MAX];
+	struct cached_dir known[DIRS_MAX];
 };
 
 struct dirs *dirs_new(void)
@@ -35,7 +35,7 @@ struct dirs *dirs_new(void)
 	return f;
 }
 
-static struct known *find(struct dirs *f, uint64_t ino)
+static struct cached_dir *find(struct dirs *f, uint64_t ino)
 {
 	for (size_t n = 0; n < DIRS_MAX; n++) {
 		if (f->known[n].ino == ino) {
@@ -53,7 +53,7 @@ void dirs_making(struct mount *m, struct inode *i)
 	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, i->making.parent);
+	struct cached_dir *k = find(f, i->making.parent);
 	if (k)
 		k->attr.mtime_ns = k->attr.ctime_ns = i->attr.ctime_ns;
 	i->making.open = true;
@@ -78,7 +78,8 @@ void dirs_made(struct mount *m, struct inode *i)
 	pthread_mutex_unlock(&f->lock);
 }
 
-static bool is_wanted(const struct making *k, uint64_t parent, const char *name, uint64_t before_us)
+static bool is_wanted(const struct pending_create *k, uint64_t parent, const char *name,
+		      uint64_t before_us)
 {
 	return k->since_us <= before_us && (!parent || k->parent == parent) &&
 	       (!name || strcmp(k->name, name) == 0);
@@ -108,13 +109,13 @@ static uint64_t hash_name(struct slice name, uint64_t seed)
 	return hash > 1 ? hash : 2;
 }
 
-static void forget(struct known *k)
+static void forget(struct cached_dir *k)
 {
 	free(k->names);
-	*k = (struct known){0};
+	*k = (struct cached_dir){0};
 }
 
-static size_t place_of(const struct known *k, uint64_t hash)
+static size_t place_of(const struct cached_dir *k, uint64_t hash)
 {
 	size_t at = hash & (k->room - 1);
 
@@ -124,9 +125,9 @@ static size_t place_of(const struct known *k, uint64_t hash)
 }
 
 /* Doubles the table, without those that were removed. */
-static bool widen(struct known *k)
+static bool widen(struct cached_dir *k)
 {
-	struct known wider = *k;
+	struct cached_dir wider = *k;
 
 	wider.room = 64;
 	while (wider.room < k->names_n * 4)
@@ -143,7 +144,7 @@ static bool widen(struct known *k)
 	return true;
 }
 
-static bool add_name(struct known *k, uint64_t hash)
+static bool add_name(struct cached_dir *k, uint64_t hash)
 {
 	if ((k->taken + 1) * 2 > k->room && (k->names_n >= DIRS_NAMES_MAX || !widen(k)))
 		return false;
@@ -157,7 +158,7 @@ static bool add_name(struct known *k, uint64_t hash)
 }
 
 /* This mount has caused directory->generation. false: others have changed the directory, too. */
-static bool count_own(struct known *k, const struct fs_attr *directory, uint64_t asked_us)
+static bool count_own(struct cached_dir *k, const struct fs_attr *directory, uint64_t asked_us)
 {
 	uint64_t generation = directory->generation;
 
@@ -178,9 +179,9 @@ static bool count_own(struct known *k, const struct fs_attr *directory, uint64_t
 }
 
 /* In place of the one that was not used for the longest time. */
-static struct known *begin(struct dirs *f, const struct fs_attr *directory, uint64_t asked_us)
+static struct cached_dir *begin(struct dirs *f, const struct fs_attr *directory, uint64_t asked_us)
 {
-	struct known *k = find(f, directory->ino);
+	struct cached_dir *k = find(f, directory->ino);
 
 	for (size_t n = 0; !k && n < DIRS_MAX; n++)
 		if (!f->known[n].ino)
@@ -206,7 +207,7 @@ void dirs_know(struct mount *m, const struct fs_attr *directory, const struct sl
 	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, directory->ino);
+	struct cached_dir *k = find(f, directory->ino);
 	/* An answer that was overtaken tells nothing new. */
 	if (!k || k->attr.generation <= directory->generation) {
 		k = begin(f, directory, asked_us);
@@ -217,7 +218,7 @@ void dirs_know(struct mount *m, const struct fs_attr *directory, const struct sl
 	pthread_mutex_unlock(&f->lock);
 }
 
-static void remove_name(struct known *k, uint64_t hash)
+static void remove_name(struct cached_dir *k, uint64_t hash)
 {
 	size_t at = k->room ? place_of(k, hash) : 0;
 
@@ -248,7 +249,7 @@ void dirs_changed(struct mount *m, const struct fs_attr *directory, const char *
 	if (came)
 		dirs_date_name(m, directory->ino, came);
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, directory->ino);
+	struct cached_dir *k = find(f, directory->ino);
 	if (!k || !count_own(k, directory, asked_us))
 		k = begin(f, directory, asked_us);
 	if (k->whole && went)
@@ -263,7 +264,7 @@ bool dirs_seen(struct mount *m, const struct fs_attr *directory, uint64_t asked_
 	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, directory->ino);
+	struct cached_dir *k = find(f, directory->ino);
 	bool same = k && directory->generation == k->base && !k->later;
 	if (same && directory->ctime_ns >= k->attr.ctime_ns)
 		k->attr = *directory;
@@ -281,7 +282,7 @@ void dirs_forget(struct mount *m, uint64_t ino)
 	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, ino);
+	struct cached_dir *k = find(f, ino);
 	if (k)
 		forget(k);
 	pthread_mutex_unlock(&f->lock);
@@ -292,7 +293,7 @@ uint64_t dirs_attr(struct mount *m, uint64_t ino, struct fs_attr *ret_attr)
 	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, ino);
+	struct cached_dir *k = find(f, ino);
 	uint64_t good_us = k ? k->good_us : 0;
 	if (k)
 		*ret_attr = k->attr;
@@ -305,7 +306,7 @@ bool dirs_lacks(struct mount *m, uint64_t ino, const char *name)
 	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, ino);
+	struct cached_dir *k = find(f, ino);
 	bool lacks = k && k->whole && k->good_us && !k->later &&
 		     (!k->room || !k->names[place_of(k, hash_name(slice_str(name), ino))]);
 	pthread_mutex_unlock(&f->lock);

@@ -15,13 +15,13 @@
 
 /* --- open --- */
 
-static void reply_open(struct ask *a)
+static void reply_open(struct mount_request *a)
 {
 	handle_open(a->req, a->inode, a->caller.flags, NULL);
 }
 
 /* With a->name, it also asks whether that name still leads to the file. */
-static void ask_open(struct ask *a)
+static void ask_open(struct mount_request *a)
 {
 	struct fs_op ops[2] = {
 		{.verb = FS_MAP, .ino = a->number, .length = LOAD_WINDOW_BYTES},
@@ -33,13 +33,13 @@ static void ask_open(struct ask *a)
 }
 
 /* The kernel has the size, and has checked the permissions, from what was fetched ahead. */
-static bool is_as_listed(const struct ask *a, const struct fs_reply *found)
+static bool is_as_listed(const struct mount_request *a, const struct fs_reply *found)
 {
 	return !found->error && found->attr.ino == a->ino &&
 	       found->attr.ctime_ns == a->learning.attr.ctime_ns;
 }
 
-static void answer_open(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_open(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	struct inode *i = a->inode;
 
@@ -64,9 +64,9 @@ static void answer_open(struct ask *a, int error, const struct fs_reply *r, size
 		ask_fail(a, error);
 }
 
-static void start_open(struct ask *a)
+static void start_open(struct mount_request *a)
 {
-	struct lookup last;
+	struct mount_lookup last;
 
 	lookup_last(a->mount, a->caller.thread, true, &last);
 	bool same = last.attr.ino == a->ino, done = false;
@@ -89,7 +89,7 @@ static void start_open(struct ask *a)
 
 static void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	struct ask *a = ask_new(req, answer_open);
+	struct mount_request *a = ask_new(req, answer_open);
 	struct err e = {0};
 
 	if (!a)
@@ -112,7 +112,7 @@ static void op_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 /* --- close and fsync --- */
 
 struct ending {
-	struct waiting waiting;
+	struct inode_waiter waiting;
 	fuse_req_t req;
 	struct handle *handle;
 	bool closes;
@@ -128,7 +128,7 @@ static void answer_end(void *ctx)
 	free(e);
 }
 
-static void ended(struct waiting *w)
+static void ended(struct inode_waiter *w)
 {
 	struct ending *e = (struct ending *)w;
 	struct handle *h = e->handle;
@@ -152,7 +152,7 @@ static void end(fuse_req_t req, struct fuse_file_info *fi, bool closes)
 {
 	struct ending *e = calloc(1, sizeof *e);
 	struct handle *h = handle_of(fi);
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	if (!e) {
 		fuse_reply_err(req, ENOMEM);
@@ -212,13 +212,13 @@ static void op_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
 		load_start(req, h->inode, (uint64_t)offset, size, h->direct);
 }
 
-static void reply_done(struct ask *a)
+static void reply_done(struct mount_request *a)
 {
 	fuse_reply_err(a->req, 0);
 }
 
 /* For a file that the cluster no longer has: punches a->op's range, and grows to a->number. */
-static int allocate_here(struct ask *a)
+static int allocate_here(struct mount_request *a)
 {
 	struct inode *i = a->inode;
 
@@ -234,7 +234,7 @@ static int allocate_here(struct ask *a)
 	return done ? 0 : ENOMEM;
 }
 
-static void answer_allocate(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_allocate(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	if (!error)
 		error = r[n - 1].error;
@@ -279,7 +279,7 @@ static void op_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t offset,
 		fuse_reply_err(req, error);
 		return;
 	}
-	struct ask *a = ask_new(req, answer_allocate);
+	struct mount_request *a = ask_new(req, answer_allocate);
 	if (!a)
 		return;
 	a->inode = inode_ref(i);

@@ -62,7 +62,7 @@ struct handle *handle_of(const struct fuse_file_info *fi)
 void handle_close(struct handle *take_handle)
 {
 	struct inode *i = take_handle->inode;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	end_open(take_handle);
 	pthread_mutex_lock(&i->lock);

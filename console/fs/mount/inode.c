@@ -268,17 +268,17 @@ int64_t inode_now_ns(void)
 	return now.tv_sec * INT64_C(1000000000) + now.tv_nsec;
 }
 
-void inode_ready(struct waiting *w, int error, struct waiting **ready)
+void inode_ready(struct inode_waiter *w, int error, struct inode_waiter **ready)
 {
 	w->error = error;
 	w->next = *ready;
 	*ready = w;
 }
 
-void inode_tell(struct waiting *ready)
+void inode_tell(struct inode_waiter *ready)
 {
 	while (ready) {
-		struct waiting *next = ready->next;
+		struct inode_waiter *next = ready->next;
 		ready->done(ready);
 		ready = next;
 	}

@@ -20,16 +20,16 @@
 #include "console/fs/mount/mount.h"
 
 /* Somebody who waits for a save, a map or the kernel's cache. */
-struct waiting {
-	struct waiting *next;
+struct inode_waiter {
+	struct inode_waiter *next;
 	uint64_t want; /* `changes` */
 	int error;     /* set before `done`, which is called without any lock */
-	void (*done)(struct waiting *w);
+	void (*done)(struct inode_waiter *w);
 };
 
 /* Attributes that arrived during a save, which they may or may not include. */
 struct learning {
-	struct waiting waiting;
+	struct inode_waiter waiting;
 	struct fs_attr attr;
 	uint64_t asked_us;
 };
@@ -42,7 +42,7 @@ struct opener {
 };
 
 /* A file that this mount creates. */
-struct making {
+struct pending_create {
 	bool open;	    /* the cluster does not have it yet */
 	struct inode *next; /* dirs.h */
 	uint64_t since_us;
@@ -89,13 +89,13 @@ struct inode {
 	uint64_t known_from, known_to; /* elsewhere the cluster must be asked for its extents */
 	bool mapping;		       /* it is being asked, from mapping_from on */
 	uint64_t mapping_from, mapping_us;
-	struct waiting *readings; /* that wait for the answer */
+	struct inode_waiter *readings; /* that wait for the answer */
 
 	/* Unsaved changes. */
 	uint64_t changes, saved, wanted, going;
 	uint64_t since_ms; /* the first unsaved change */
 	uint64_t session;  /* in whose name they will be saved */
-	struct making making;
+	struct pending_create making;
 	struct bunch *filling;
 	bool appending;
 	bool truncates;	    /* before anything is written */
@@ -103,9 +103,9 @@ struct inode {
 	uint32_t set;	    /* the fs_fields of `attr` that were set */
 	bool busy;	    /* a request is on its way */
 	uint32_t scattered; /* extents that were added since the last save */
-	struct waiting *waiting;
-	struct waiting *learning; /* of struct learning */
-	int error;		  /* the last one, and how many there were */
+	struct inode_waiter *waiting;
+	struct inode_waiter *learning; /* of struct learning */
+	int error;		       /* the last one, and how many there were */
 	uint32_t errors;
 };
 
@@ -151,8 +151,8 @@ void inode_is_gone(struct inode *i);
 int64_t inode_now_ns(void);
 
 /* Adds `w` to a list of those whose wait is over. */
-void inode_ready(struct waiting *w, int error, struct waiting **ready);
+void inode_ready(struct inode_waiter *w, int error, struct inode_waiter **ready);
 /* Calls them. Without any lock. */
-void inode_tell(struct waiting *ready);
+void inode_tell(struct inode_waiter *ready);
 
 #endif

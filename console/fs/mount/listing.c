@@ -30,7 +30,7 @@
 #define LISTING_BYTES_MAX (4u << 20)
 #define LISTING_DOTS 2
 
-struct page {
+struct dir_page {
 	uint64_t first;	     /* offset of its first entry */
 	uint64_t generation; /* of the directory, when it was read */
 	uint32_t n;	     /* 0: not read yet */
@@ -40,12 +40,12 @@ struct page {
 	uint32_t *places; /* of entries in data; NULL: dropped */
 };
 
-struct listing {
+struct dir_listing {
 	pthread_mutex_t lock;
 	struct mount *mount;
-	uint64_t ino, parent; /* parent 0: not known yet */
-	uint32_t refs;	      /* the handle, and the request on its way */
-	struct page *pages;   /* the last one may not have been read yet */
+	uint64_t ino, parent;	/* parent 0: not known yet */
+	uint32_t refs;		/* the handle, and the request on its way */
+	struct dir_page *pages; /* the last one may not have been read yet */
 	size_t n;
 	size_t bytes;
 	size_t asking; /* SIZE_MAX: none */
@@ -58,7 +58,7 @@ struct listing {
 	pid_t thread;
 };
 
-static void page_drop(struct listing *l, struct page *p)
+static void page_drop(struct dir_listing *l, struct dir_page *p)
 {
 	if (p->places)
 		l->bytes -= p->data.len;
@@ -67,7 +67,7 @@ static void page_drop(struct listing *l, struct page *p)
 	buf_done(&p->data);
 }
 
-static void drop_all(struct listing *l)
+static void drop_all(struct dir_listing *l)
 {
 	for (size_t k = 0; k < l->n; k++) {
 		page_drop(l, &l->pages[k]);
@@ -76,7 +76,7 @@ static void drop_all(struct listing *l)
 	l->n = 0;
 }
 
-static void unref(struct listing *l)
+static void unref(struct dir_listing *l)
 {
 	pthread_mutex_lock(&l->lock);
 	bool last = --l->refs == 0;
@@ -89,21 +89,21 @@ static void unref(struct listing *l)
 	free(l);
 }
 
-static bool add_page(struct listing *l, uint64_t first, struct slice before)
+static bool add_page(struct dir_listing *l, uint64_t first, struct slice before)
 {
 	if (!ARRAY_GROW(l->pages, l->n))
 		return false;
 	char *name = before.n ? strndup((const char *)before.p, before.n) : NULL;
 	if (before.n && !name)
 		return false;
-	l->pages[l->n++] = (struct page){.first = first, .before = name};
+	l->pages[l->n++] = (struct dir_page){.first = first, .before = name};
 	return true;
 }
 
 /* --- pages --- */
 
 /* Does an entry belong to the page behind p? That happens when p is read again. */
-static bool is_behind(const struct listing *l, const struct page *p, struct slice name)
+static bool is_behind(const struct dir_listing *l, const struct dir_page *p, struct slice name)
 {
 	if (p == &l->pages[l->n - 1])
 		return false;
@@ -113,7 +113,7 @@ static bool is_behind(const struct listing *l, const struct page *p, struct slic
 }
 
 /* Keeps the entries of an answer. */
-static int take_page(struct listing *l, struct page *p, const struct fs_reply *r)
+static int take_page(struct dir_listing *l, struct dir_page *p, const struct fs_reply *r)
 {
 	bool newest = p == &l->pages[l->n - 1];
 	struct rd rd = rd_of(r->data);
@@ -145,9 +145,9 @@ static int take_page(struct listing *l, struct page *p, const struct fs_reply *r
 }
 
 /* When all pages are here, and are of the same moment, the whole directory is known. */
-static void know_dir(const struct listing *l, const struct fs_attr *directory)
+static void know_dir(const struct dir_listing *l, const struct fs_attr *directory)
 {
-	const struct page *end = &l->pages[l->n - 1];
+	const struct dir_page *end = &l->pages[l->n - 1];
 	size_t n = 0;
 
 	if (!end->last || end->first + end->n > DIRS_NAMES_MAX)
@@ -167,16 +167,16 @@ static void know_dir(const struct listing *l, const struct fs_attr *directory)
 	free(names);
 }
 
-static void serve(struct listing *l);
+static void serve(struct dir_listing *l);
 
 static void listed(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		   const struct err *why)
 {
-	struct listing *l = ctx;
+	struct dir_listing *l = ctx;
 
 	(void)n;
 	pthread_mutex_lock(&l->lock);
-	struct page *p = l->asking < l->n ? &l->pages[l->asking] : NULL;
+	struct dir_page *p = l->asking < l->n ? &l->pages[l->asking] : NULL;
 	l->asking = SIZE_MAX;
 	int error = status ? volume_errno(why) : replies[0].error;
 	/* Without a page the kernel has begun anew meanwhile. */
@@ -193,9 +193,9 @@ static void listed(void *ctx, int status, const struct fs_reply *replies, size_t
 	unref(l);
 }
 
-static void ask_page(struct listing *l, size_t k)
+static void ask_page(struct dir_listing *l, size_t k)
 {
-	struct page *p = &l->pages[k];
+	struct dir_page *p = &l->pages[k];
 	struct err e = {0};
 	struct fs_op op = {
 		.verb = FS_LIST,
@@ -219,7 +219,7 @@ static void ask_page(struct listing *l, size_t k)
 
 /* --- the kernel's buffer --- */
 
-static size_t add_entry(struct listing *l, char *to, size_t room, const struct fs_entry *entry,
+static size_t add_entry(struct dir_listing *l, char *to, size_t room, const struct fs_entry *entry,
 			uint64_t offset)
 {
 	struct stat st = {.st_ino = entry->ino, .st_mode = entry->type};
@@ -231,7 +231,7 @@ static size_t add_entry(struct listing *l, char *to, size_t room, const struct f
 }
 
 /* Adds entries behind *offset from one page. false: the buffer is full. */
-static bool add_entries(struct listing *l, const struct page *p, char *buffer, size_t *used,
+static bool add_entries(struct dir_listing *l, const struct dir_page *p, char *buffer, size_t *used,
 			uint64_t *offset)
 {
 	/* A page that was read again may have fewer entries than before. */
@@ -251,7 +251,7 @@ static bool add_entries(struct listing *l, const struct page *p, char *buffer, s
 	return true;
 }
 
-static bool add_dots(struct listing *l, char *buffer, size_t *used, uint64_t *offset)
+static bool add_dots(struct dir_listing *l, char *buffer, size_t *used, uint64_t *offset)
 {
 	while (*offset < LISTING_DOTS) {
 		struct fs_entry dot = {.name = slice_str(*offset ? ".." : "."),
@@ -266,7 +266,7 @@ static bool add_dots(struct listing *l, char *buffer, size_t *used, uint64_t *of
 	return true;
 }
 
-static size_t find_page(const struct listing *l, uint64_t offset)
+static size_t find_page(const struct dir_listing *l, uint64_t offset)
 {
 	size_t k = l->n - 1;
 
@@ -275,7 +275,7 @@ static size_t find_page(const struct listing *l, uint64_t offset)
 	return k;
 }
 
-static void answer(struct listing *l, const char *buffer, size_t n, int error)
+static void answer(struct dir_listing *l, const char *buffer, size_t n, int error)
 {
 	fuse_req_t req = l->req;
 
@@ -287,7 +287,7 @@ static void answer(struct listing *l, const char *buffer, size_t n, int error)
 }
 
 /* Answers the kernel, or asks for the page that it takes. */
-static void serve(struct listing *l)
+static void serve(struct dir_listing *l)
 {
 	char *buffer = malloc(l->size);
 	uint64_t offset = l->offset;
@@ -295,7 +295,7 @@ static void serve(struct listing *l)
 	bool room = buffer && l->parent && add_dots(l, buffer, &used, &offset);
 
 	for (k = find_page(l, offset + 1); room && k < l->n; k++) {
-		struct page *p = &l->pages[k];
+		struct dir_page *p = &l->pages[k];
 		if (!p->places)
 			break;
 		room = add_entries(l, p, buffer, &used, &offset);
@@ -321,7 +321,7 @@ static void serve(struct listing *l)
 static void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
 		       struct fuse_file_info *fi)
 {
-	struct listing *l = (struct listing *)(uintptr_t)fi->fh;
+	struct dir_listing *l = (struct dir_listing *)(uintptr_t)fi->fh;
 
 	if (offset == 0)
 		save_names(l->mount, ino, NULL);
@@ -343,9 +343,9 @@ static void op_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset
 	pthread_mutex_unlock(&l->lock);
 }
 
-static void answer_opendir(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_opendir(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
-	struct listing *l = error ? NULL : calloc(1, sizeof *l);
+	struct dir_listing *l = error ? NULL : calloc(1, sizeof *l);
 
 	(void)r, (void)n;
 	if (!l || !add_page(l, LISTING_DOTS + 1, slice_of(NULL, 0))) {
@@ -366,7 +366,7 @@ static void answer_opendir(struct ask *a, int error, const struct fs_reply *r, s
  * resolve its path again. */
 static void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	struct ask *a = ask_new(req, answer_opendir);
+	struct mount_request *a = ask_new(req, answer_opendir);
 
 	(void)fi;
 	if (!a)
@@ -379,7 +379,7 @@ static void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 static void op_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	(void)ino;
-	unref((struct listing *)(uintptr_t)fi->fh);
+	unref((struct dir_listing *)(uintptr_t)fi->fh);
 	fuse_reply_err(req, 0);
 }
 

@@ -18,8 +18,8 @@ struct byte {
 	int value;
 };
 
-struct reading {
-	struct waiting waiting; /* for a save or a map */
+struct mount_read {
+	struct inode_waiter waiting; /* for a save or a map */
 	fuse_req_t req;
 	struct byte *byte; /* instead of `req` */
 	struct inode *inode;
@@ -33,15 +33,15 @@ struct reading {
 	uint8_t *to;	  /* NULL: a single part, which is answered as it comes */
 };
 
-struct part {
-	struct reading *reading;
+struct read_part {
+	struct mount_read *reading;
 	struct bunch *bunch;
 	size_t at;
 };
 
-static void go(struct reading *r);
+static void go(struct mount_read *r);
 
-static void answer(struct reading *r, int error, struct slice bytes)
+static void answer(struct mount_read *r, int error, struct slice bytes)
 {
 	struct inode *i = r->inode;
 
@@ -61,7 +61,7 @@ static void answer(struct reading *r, int error, struct slice bytes)
 	inode_put(i);
 }
 
-static void answer_error(struct reading *r, int error)
+static void answer_error(struct mount_read *r, int error)
 {
 	answer(r, error, (struct slice){0});
 }
@@ -133,11 +133,11 @@ void load_take_map(struct inode *i, const struct fs_reply *r, uint64_t from, uin
 		i->known_to = end;
 }
 
-static void end_mapping(struct inode *i, int error, struct waiting **ready)
+static void end_mapping(struct inode *i, int error, struct inode_waiter **ready)
 {
 	i->mapping = false;
 	while (i->readings) {
-		struct waiting *w = i->readings;
+		struct inode_waiter *w = i->readings;
 		i->readings = w->next;
 		inode_ready(w, error, ready);
 	}
@@ -148,7 +148,7 @@ static void mapped(void *ctx, int status, const struct fs_reply *replies, size_t
 		   const struct err *why)
 {
 	struct inode *i = ctx;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 	int error = status ? volume_errno(why) : replies[0].error;
 
 	(void)n;
@@ -176,14 +176,14 @@ static uint64_t map_from(struct inode *i, uint64_t offset)
 	return i->extents.n > MAP_EXTENTS_MAX / 8 ? offset : offset - offset % MAP_ALIGN;
 }
 
-void load_proceed(struct inode *i, struct waiting **ready)
+void load_proceed(struct inode *i, struct inode_waiter **ready)
 {
 	struct err e = {0};
 
 	if (!i->readings || i->mapping || i->busy)
 		return;
 	i->mapping = true;
-	i->mapping_from = map_from(i, ((struct reading *)i->readings)->offset);
+	i->mapping_from = map_from(i, ((struct mount_read *)i->readings)->offset);
 	i->mapping_us = clock_mono_us();
 	struct fs_op op = {.verb = FS_MAP,
 			   .ino = i->id,
@@ -196,10 +196,10 @@ void load_proceed(struct inode *i, struct waiting **ready)
 }
 
 /* With the inode's lock, which it gives back. */
-static void ask_map(struct reading *r)
+static void ask_map(struct mount_read *r)
 {
 	struct inode *i = r->inode;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	r->checks_end = false;
 	inode_ready(&r->waiting, ESTALE, i->gone ? &ready : &i->readings);
@@ -210,7 +210,7 @@ static void ask_map(struct reading *r)
 
 /* --- the bytes --- */
 
-static void part_done(struct reading *r)
+static void part_done(struct mount_read *r)
 {
 	if (atomic_fetch_sub(&r->left, 1) > 1)
 		return;
@@ -235,8 +235,8 @@ static void part_done(struct reading *r)
 
 static void loaded(void *ctx, int status, struct slice bytes, const struct err *why)
 {
-	struct part *p = ctx;
-	struct reading *r = p->reading;
+	struct read_part *p = ctx;
+	struct mount_read *r = p->reading;
 
 	if (status == ERR_NOT_FOUND)
 		r->gone = true;
@@ -254,14 +254,14 @@ static void loaded(void *ctx, int status, struct slice bytes, const struct err *
 }
 
 /* Begins to load what extent x has of the bytes from `from` to `to`. */
-static int load_part(struct reading *r, const struct extent *x, uint64_t from, uint64_t to)
+static int load_part(struct mount_read *r, const struct extent *x, uint64_t from, uint64_t to)
 {
-	struct part *p = malloc(sizeof *p);
+	struct read_part *p = malloc(sizeof *p);
 	struct err e = {0};
 
 	if (!p)
 		return ENOMEM;
-	*p = (struct part){.reading = r, .bunch = bunch_ref(x->bunch), .at = from - r->offset};
+	*p = (struct read_part){.reading = r, .bunch = bunch_ref(x->bunch), .at = from - r->offset};
 	atomic_fetch_add(&r->left, 1);
 	int rc = content_start_load(r->inode->mount->content, &x->bunch->piece,
 				    x->from + (from - x->offset), (uint32_t)(to - from), loaded, p,
@@ -275,7 +275,7 @@ static int load_part(struct reading *r, const struct extent *x, uint64_t from, u
 }
 
 /* With the inode's lock: copies what is in memory, and begins to load the rest. */
-static int collect(struct reading *r)
+static int collect(struct mount_read *r)
 {
 	const struct extents *x = &r->inode->extents;
 	uint64_t end = r->offset + r->size;
@@ -297,7 +297,7 @@ static int collect(struct reading *r)
 	return error;
 }
 
-static void go(struct reading *r)
+static void go(struct mount_read *r)
 {
 	struct inode *i = r->inode;
 
@@ -344,17 +344,17 @@ static void go(struct reading *r)
 	part_done(r);
 }
 
-static void go_on(struct waiting *w)
+static void go_on(struct inode_waiter *w)
 {
 	if (w->error)
-		answer_error((struct reading *)w, w->error);
+		answer_error((struct mount_read *)w, w->error);
 	else
-		go((struct reading *)w);
+		go((struct mount_read *)w);
 }
 
-static void start(struct reading *r, struct inode *i, bool direct)
+static void start(struct mount_read *r, struct inode *i, bool direct)
 {
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	r->waiting.done = go_on;
 	r->inode = inode_ref(i);
@@ -372,24 +372,24 @@ static void start(struct reading *r, struct inode *i, bool direct)
 
 void load_start(fuse_req_t req, struct inode *i, uint64_t offset, size_t size, bool direct)
 {
-	struct reading *r = malloc(sizeof *r);
+	struct mount_read *r = malloc(sizeof *r);
 
 	if (!r) {
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	*r = (struct reading){.req = req, .offset = offset, .size = size};
+	*r = (struct mount_read){.req = req, .offset = offset, .size = size};
 	start(r, i, direct);
 }
 
 int load_byte(struct inode *i, uint64_t offset)
 {
 	struct byte byte = {.latch = LATCH(1)};
-	struct reading *r = malloc(sizeof *r);
+	struct mount_read *r = malloc(sizeof *r);
 
 	if (!r)
 		return -1;
-	*r = (struct reading){.byte = &byte, .offset = offset, .size = 1};
+	*r = (struct mount_read){.byte = &byte, .offset = offset, .size = 1};
 	start(r, i, false);
 	latch_wait(&byte.latch);
 	return byte.value;

@@ -26,6 +26,6 @@ int load_byte(struct inode *i, uint64_t offset);
 /* With it: what the cluster has answered to FS_MAP, about `length` bytes from `from` on. */
 void load_take_map(struct inode *i, const struct fs_reply *r, uint64_t from, uint64_t length);
 /* With it: asks for a map if reads wait for one, and no other request is on its way. */
-void load_proceed(struct inode *i, struct waiting **ready);
+void load_proceed(struct inode *i, struct inode_waiter **ready);
 
 #endif

@@ -13,9 +13,9 @@
 #include <sys/file.h>
 
 /* A change of a lock. It goes through flush, send, and for a new lock revalidate, to `answer`. */
-struct lock {
+struct mount_lock {
 	struct learning learning;
-	struct lock *next; /* among those that pause */
+	struct mount_lock *next; /* among those that pause */
 	struct mount *mount;
 	struct inode *inode;
 	struct handle *handle; /* NULL: it has been released */
@@ -31,17 +31,17 @@ struct lock {
 	uint64_t began_ms, due_ms;
 };
 
-struct locks {
+struct mount_locks {
 	pthread_mutex_t lock;
 	pthread_cond_t cond;
-	struct lock *first;
+	struct mount_lock *first;
 };
 
 /* --- lost locks --- */
 
 void locks_check_inode(struct inode *i, uint64_t session)
 {
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	pthread_mutex_lock(&i->lock);
 	save_check_session(i, session, &ready);
@@ -85,7 +85,7 @@ void locks_check_all(struct mount *m, uint64_t session)
 
 /* --- the end --- */
 
-static void answer(struct lock *k)
+static void answer(struct mount_lock *k)
 {
 	if (k->req) {
 		fuse_req_interrupt_func(k->req, NULL, NULL);
@@ -97,9 +97,9 @@ static void answer(struct lock *k)
 	free(k);
 }
 
-static void answer_waiting(struct waiting *w)
+static void answer_waiting(struct inode_waiter *w)
 {
-	answer((struct lock *)w);
+	answer((struct mount_lock *)w);
 }
 
 static void wait_ended(void *ctx, int status, const struct fs_reply *replies, size_t n,
@@ -109,7 +109,7 @@ static void wait_ended(void *ctx, int status, const struct fs_reply *replies, si
 	answer(ctx);
 }
 
-static void give_up(struct lock *k, int error)
+static void give_up(struct mount_lock *k, int error)
 {
 	struct fs_op op = k->op;
 
@@ -121,9 +121,9 @@ static void give_up(struct lock *k, int error)
 }
 
 /* What others have changed under the lock has to be seen. */
-static void revalidate(struct waiting *w)
+static void revalidate(struct inode_waiter *w)
 {
-	struct lock *k = (struct lock *)w;
+	struct mount_lock *k = (struct mount_lock *)w;
 	struct inode *i = k->inode;
 
 	w->done = answer_waiting;
@@ -139,7 +139,7 @@ static void revalidate(struct waiting *w)
 		answer(k);
 }
 
-static void granted(struct lock *k, const struct fs_reply *stat)
+static void granted(struct mount_lock *k, const struct fs_reply *stat)
 {
 	struct inode *i = k->inode;
 	struct learning *l = &k->learning;
@@ -159,9 +159,9 @@ static void granted(struct lock *k, const struct fs_reply *stat)
 
 /* --- asking --- */
 
-static void pause_for_retry(struct lock *k)
+static void pause_for_retry(struct mount_lock *k)
 {
-	struct locks *l = k->mount->locks;
+	struct mount_locks *l = k->mount->locks;
 
 	pthread_mutex_lock(&l->lock);
 	k->due_ms = k->interrupted ? 0 : clock_mono_ms() + k->pause_ms;
@@ -173,17 +173,17 @@ static void pause_for_retry(struct lock *k)
 }
 
 /* Those that pause for a lock of this inode try again now. */
-static void wake(struct locks *l, const struct inode *i)
+static void wake(struct mount_locks *l, const struct inode *i)
 {
 	pthread_mutex_lock(&l->lock);
-	for (struct lock *k = l->first; k; k = k->next)
+	for (struct mount_lock *k = l->first; k; k = k->next)
 		if (k->inode == i)
 			k->due_ms = 0;
 	pthread_cond_signal(&l->cond);
 	pthread_mutex_unlock(&l->lock);
 }
 
-static void released(struct lock *k, int status)
+static void released(struct mount_lock *k, int status)
 {
 	void (*then)(void *ctx) = k->then;
 
@@ -205,7 +205,7 @@ static void released(struct lock *k, int status)
 static void sent(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		 const struct err *why)
 {
-	struct lock *k = ctx;
+	struct mount_lock *k = ctx;
 	bool unlocks = k->op.mode == F_UNLCK;
 	int error = status ? volume_errno(why) : replies[k->recorded].error;
 
@@ -234,7 +234,7 @@ static void sent(void *ctx, int status, const struct fs_reply *replies, size_t n
 		granted(k, &replies[n - 1]);
 }
 
-static void send(struct lock *k)
+static void send(struct mount_lock *k)
 {
 	struct inode *i = k->inode;
 	struct fs_op ops[3];
@@ -268,18 +268,18 @@ static void send(struct lock *k)
 }
 
 /* Writes that were made under a lock and lost are an error of the unlock, which happens anyway. */
-static void flushed(struct waiting *w)
+static void flushed(struct inode_waiter *w)
 {
-	struct lock *k = (struct lock *)w;
+	struct mount_lock *k = (struct mount_lock *)w;
 
 	k->error = k->op.mode == F_UNLCK ? w->error : 0;
 	send(k);
 }
 
-static void flush(struct waiting *w)
+static void flush(struct inode_waiter *w)
 {
-	struct inode *i = ((struct lock *)w)->inode;
-	struct waiting *ready = NULL;
+	struct inode *i = ((struct mount_lock *)w)->inode;
+	struct inode_waiter *ready = NULL;
 
 	w->done = flushed;
 	pthread_mutex_lock(&i->lock);
@@ -290,7 +290,7 @@ static void flush(struct waiting *w)
 }
 
 /* Takes the current session. An errno if there is none, or the handle has lost a lock. */
-static int check(struct lock *k)
+static int check(struct mount_lock *k)
 {
 	struct err e = {0};
 
@@ -299,7 +299,7 @@ static int check(struct lock *k)
 	return locks_check(k->handle, k->op.session);
 }
 
-static void retry(struct lock *k)
+static void retry(struct mount_lock *k)
 {
 	int error = !k->req ? 0 : k->interrupted ? EINTR : check(k);
 
@@ -310,12 +310,12 @@ static void retry(struct lock *k)
 }
 
 /* Takes out the next one whose time has come, or says when to look again. */
-static struct lock *take_due(struct locks *l, uint64_t *ret_due_ms)
+static struct mount_lock *take_due(struct mount_locks *l, uint64_t *ret_due_ms)
 {
 	uint64_t now_ms = clock_mono_ms();
 
 	*ret_due_ms = now_ms + 60000;
-	for (struct lock **at = &l->first, *k; (k = *at); at = &k->next) {
+	for (struct mount_lock **at = &l->first, *k; (k = *at); at = &k->next) {
 		if (k->due_ms <= now_ms) {
 			*at = k->next;
 			return k;
@@ -328,11 +328,11 @@ static struct lock *take_due(struct locks *l, uint64_t *ret_due_ms)
 
 static void *run(void *ctx)
 {
-	struct locks *l = ctx;
+	struct mount_locks *l = ctx;
 	uint64_t due_ms;
 
 	for (;;) {
-		struct lock *k;
+		struct mount_lock *k;
 		pthread_mutex_lock(&l->lock);
 		while (!(k = take_due(l, &due_ms))) {
 			cond_wait_until_ms(&l->cond, &l->lock, due_ms);
@@ -345,7 +345,7 @@ static void *run(void *ctx)
 
 int locks_start(struct mount *m, struct err *e)
 {
-	struct locks *l = calloc(1, sizeof *l);
+	struct mount_locks *l = calloc(1, sizeof *l);
 
 	if (!l)
 		return err_set(e, ERR_NOMEM, "no memory for locks");
@@ -357,17 +357,17 @@ int locks_start(struct mount *m, struct err *e)
 	return rc ? err_sys(e, ERR_NOMEM, rc, "cannot start the lock thread") : 0;
 }
 
-static struct lock *lock_new(struct handle *h, const struct fs_op *op)
+static struct mount_lock *lock_new(struct handle *h, const struct fs_op *op)
 {
-	struct lock *k = malloc(sizeof *k);
+	struct mount_lock *k = malloc(sizeof *k);
 
 	if (k)
-		*k = (struct lock){.learning.waiting.done = flush,
-				   .mount = h->inode->mount,
-				   .inode = inode_ref(h->inode),
-				   .op = *op,
-				   .pause_ms = LOCKS_RETRY_MS,
-				   .began_ms = clock_mono_ms()};
+		*k = (struct mount_lock){.learning.waiting.done = flush,
+					 .mount = h->inode->mount,
+					 .inode = inode_ref(h->inode),
+					 .op = *op,
+					 .pause_ms = LOCKS_RETRY_MS,
+					 .began_ms = clock_mono_ms()};
 	return k;
 }
 
@@ -380,7 +380,7 @@ void locks_close(struct handle *h, uint64_t owner, void (*then)(void *ctx), void
 
 	pthread_mutex_lock(&i->lock);
 	op.session = i->lock_session;
-	struct lock *k = owners_find(i, owner, false) ? lock_new(h, &op) : NULL;
+	struct mount_lock *k = owners_find(i, owner, false) ? lock_new(h, &op) : NULL;
 	if (k) {
 		owners_change(h, &op);
 		i->releasing++;
@@ -398,12 +398,12 @@ void locks_close(struct handle *h, uint64_t owner, void (*then)(void *ctx), void
 void locks_release(struct handle *h)
 {
 	struct inode *i = h->inode;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 	struct fs_op op;
 
 	pthread_mutex_lock(&i->lock);
 	while (owners_take(h, &op)) {
-		struct lock *k = lock_new(h, &op);
+		struct mount_lock *k = lock_new(h, &op);
 		if (!k)
 			continue; /* the end of the session releases it */
 		i->releasing++;
@@ -417,7 +417,7 @@ void locks_release(struct handle *h)
 
 static void interrupted(fuse_req_t req, void *ctx)
 {
-	struct lock *k = ctx;
+	struct mount_lock *k = ctx;
 
 	(void)req;
 	k->interrupted = true;
@@ -427,7 +427,7 @@ static void interrupted(fuse_req_t req, void *ctx)
 static void change(fuse_req_t req, struct handle *h, const struct fs_op *op, bool sleeps,
 		   pid_t process)
 {
-	struct lock *k = lock_new(h, op);
+	struct mount_lock *k = lock_new(h, op);
 	struct inode *i = h->inode;
 
 	if (!k) {

@@ -8,7 +8,7 @@
 #include <errno.h>
 
 /* The process is known only if it is on this mount. */
-static struct flock describe(struct ask *a, struct slice data)
+static struct flock describe(struct mount_request *a, struct slice data)
 {
 	struct rd r = rd_of(data);
 	struct fs_lock lock;
@@ -25,7 +25,7 @@ static struct flock describe(struct ask *a, struct slice data)
 			      .l_pid = process};
 }
 
-static void answer_getlk(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_getlk(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	struct flock found = {
 		.l_type = F_UNLCK, .l_start = (off_t)a->op.offset, .l_len = (off_t)a->op.length};
@@ -44,7 +44,7 @@ static void answer_getlk(struct ask *a, int error, const struct fs_reply *r, siz
 
 static void op_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)
 {
-	struct ask *a = ask_new(req, answer_getlk);
+	struct mount_request *a = ask_new(req, answer_getlk);
 	struct err e = {0};
 
 	if (!a)

@@ -17,7 +17,7 @@
 #define AHEAD_PER_TRIP 64 /* entries that cost about as much as another request */
 
 /* Names of a directory that are looked up one after the other. */
-struct walk {
+struct lookup_sequence {
 	uint64_t directory, since_us;
 	uint32_t found;	      /* by the cluster since then */
 	uint32_t ahead, used; /* names that came with the last answer, and how many were wanted */
@@ -26,8 +26,8 @@ struct walk {
 struct thread {
 	pid_t id;
 	uint64_t since_us; /* what was fetched earlier is not for it */
-	struct lookup last;
-	struct walk walk;
+	struct mount_lookup last;
+	struct lookup_sequence walk;
 	uint64_t run_dir, run_until_us; /* it is creating files there */
 };
 
@@ -71,11 +71,11 @@ static void remember(struct thread *t, enum lookup_source source, uint64_t paren
 		     uint64_t asked_us)
 {
 	blob_unref(t->last.data);
-	t->last = (struct lookup){.source = source, .parent = parent, .asked_us = asked_us};
+	t->last = (struct mount_lookup){.source = source, .parent = parent, .asked_us = asked_us};
 	strcpy(t->last.name, name);
 }
 
-void lookup_last(struct mount *m, pid_t thread, bool take, struct lookup *ret_lookup)
+void lookup_last(struct mount *m, pid_t thread, bool take, struct mount_lookup *ret_lookup)
 {
 	struct thread *t = enter(m, thread);
 
@@ -105,7 +105,7 @@ void lookup_created(struct mount *m, pid_t thread, uint64_t parent, uint64_t ask
 
 void lookup_changed(struct mount *m, pid_t thread)
 {
-	enter(m, thread)->walk = (struct walk){0};
+	enter(m, thread)->walk = (struct lookup_sequence){0};
 	leave(m);
 }
 
@@ -185,11 +185,11 @@ static bool answer_ahead(fuse_req_t req, struct mount *m, uint64_t parent, const
 /* How many of the following names are worth asking for as well, 0 at first. */
 static uint32_t count_ahead(struct mount *m, pid_t thread, uint64_t parent)
 {
-	struct walk *w = &enter(m, thread)->walk;
+	struct lookup_sequence *w = &enter(m, thread)->walk;
 
 	if (w->directory != parent || ask_fresh_s(w->since_us) <= 0 ||
 	    w->used * AHEAD_PER_TRIP < w->ahead)
-		*w = (struct walk){.directory = parent, .since_us = clock_mono_us()};
+		*w = (struct lookup_sequence){.directory = parent, .since_us = clock_mono_us()};
 	if (w->found + 1 >= WALK_BEGINS)
 		w->ahead = !w->ahead		       ? AHEAD_LEAST
 			   : w->ahead < AHEAD_MOST / 2 ? 2 * w->ahead
@@ -239,7 +239,7 @@ static bool answer_missing(fuse_req_t req, struct mount *m, uint64_t parent, con
 /* --- asking --- */
 
 /* With a session, the cluster also checks that: so an open knows if it has ended. */
-static void ask_name(struct ask *a, uint64_t session, uint32_t ahead)
+static void ask_name(struct mount_request *a, uint64_t session, uint32_t ahead)
 {
 	struct fs_op ops[2] = {
 		{.verb = FS_FIND,
@@ -259,7 +259,7 @@ static void ask_name(struct ask *a, uint64_t session, uint32_t ahead)
 	ask_start(a, ops, 2);
 }
 
-static void answer_lookup(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_lookup(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	uint64_t asked_us = a->learning.asked_us;
 	struct mount *m = a->mount;
@@ -306,7 +306,7 @@ static void op_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (answer_making(req, m, parent, name) || answer_missing(req, m, parent, name) ||
 	    answer_ahead(req, m, parent, name))
 		return;
-	struct ask *a = ask_new(req, answer_lookup);
+	struct mount_request *a = ask_new(req, answer_lookup);
 	if (!a)
 		return;
 	a->ino = parent;

@@ -28,7 +28,7 @@
 enum lookup_source { LOOKUP_NONE, LOOKUP_ASKED, LOOKUP_AHEAD_OF_TIME, LOOKUP_KNOWN };
 
 /* A thread's last lookup. */
-struct lookup {
+struct mount_lookup {
 	enum lookup_source source;
 	uint64_t asked_us, parent;
 	char name[FS_NAME_MAX + 1];
@@ -41,7 +41,7 @@ void lookup_operations(struct fuse_lowlevel_ops *ops);
 
 /* Copies the thread's last lookup, if it is recent. With `take` it is used up, and the caller must
  * unref its data; otherwise that is NULL. */
-void lookup_last(struct mount *m, pid_t thread, bool take, struct lookup *ret_lookup);
+void lookup_last(struct mount *m, pid_t thread, bool take, struct mount_lookup *ret_lookup);
 /* The thread has listed these entries (the data of FS_LIST). */
 void lookup_listed(struct mount *m, pid_t thread, uint64_t parent, struct slice entries,
 		   uint64_t asked_us);

@@ -133,7 +133,7 @@ static int open_volume(struct cli *cli, const char *name, const char *directory,
 	return rc ? rc : content_new(&m->content, m->volume, e);
 }
 
-static int begin(struct mount *m, struct cli *cli, const struct arguments *a, struct err *e)
+static int begin(struct mount *m, struct cli *cli, const struct mount_arguments *a, struct err *e)
 {
 	char directory[CONF_PATH_MAX];
 	char *full = realpath(a->directory, NULL);
@@ -154,7 +154,7 @@ static int begin(struct mount *m, struct cli *cli, const struct arguments *a, st
 int main(int argc, char **argv)
 {
 	static struct mount m;
-	struct arguments a;
+	struct mount_arguments a;
 	struct err e = {0};
 	struct cli cli = {.command = &itself};
 	sigset_t all;

@@ -44,17 +44,17 @@
 
 struct inode;
 struct dirs;
-struct locks;
+struct mount_locks;
 struct lookups;
 struct pages;
 
 struct mount {
 	struct volume *volume;
-	struct content *content;
+	struct fs_content *content;
 	struct fuse_session *fuse;
 	struct budget budget;
 	struct dirs *dirs;
-	struct locks *locks;
+	struct mount_locks *locks;
 	struct lookups *lookups;
 	struct pages *pages;
 	/* The cluster has feature level 3. Until then, appends go where this mount sees the end. */

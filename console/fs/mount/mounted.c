@@ -8,7 +8,7 @@
 #include <sys/mount.h>
 
 /* Also returns the options of the mount. */
-static bool find(const struct arguments *a, char *ret_options, size_t size)
+static bool find(const struct mount_arguments *a, char *ret_options, size_t size)
 {
 	char *full = realpath(a->directory, NULL);
 	FILE *table = setmntent("/proc/self/mounts", "r");
@@ -27,7 +27,7 @@ static bool find(const struct arguments *a, char *ret_options, size_t size)
 	return found;
 }
 
-int mounted_refuse(const struct arguments *a, struct err *e)
+int mounted_refuse(const struct mount_arguments *a, struct err *e)
 {
 	char options[512];
 
@@ -39,7 +39,7 @@ int mounted_refuse(const struct arguments *a, struct err *e)
 		       a->name, a->directory);
 }
 
-static unsigned long kernel_flags(const struct arguments *a)
+static unsigned long kernel_flags(const struct mount_arguments *a)
 {
 	static const struct {
 		const char *name;
@@ -63,7 +63,7 @@ static unsigned long kernel_flags(const struct arguments *a)
 	return flags;
 }
 
-int mounted_change(const struct arguments *a, struct err *e)
+int mounted_change(const struct mount_arguments *a, struct err *e)
 {
 	char options[512];
 

@@ -9,9 +9,9 @@
 #include "console/fs/mount/arguments.h"
 
 /* ERR_EXISTS: this file system is mounted there. */
-int mounted_refuse(const struct arguments *a, struct err *e);
+int mounted_refuse(const struct mount_arguments *a, struct err *e);
 /* Replaces the kernel's flags of the mount. As with mount(2), flags that are not given return to
  * their defaults. ERR_NOT_FOUND: this file system is not mounted there. */
-int mounted_change(const struct arguments *a, struct err *e);
+int mounted_change(const struct mount_arguments *a, struct err *e);
 
 #endif

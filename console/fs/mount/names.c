@@ -15,14 +15,14 @@
 #include <sys/stat.h>
 
 /* An ask for a->op. NULL: the kernel has been answered. */
-static struct ask *begin(fuse_req_t req, ask_answer *answer, struct fs_op op, const char *name,
-			 const char *to_name)
+static struct mount_request *begin(fuse_req_t req, ask_answer *answer, struct fs_op op,
+				   const char *name, const char *to_name)
 {
 	if (strlen(name) > FS_NAME_MAX || strlen(to_name) > FS_NAME_MAX) {
 		fuse_reply_err(req, ENAMETOOLONG);
 		return NULL;
 	}
-	struct ask *a = ask_new(req, answer);
+	struct mount_request *a = ask_new(req, answer);
 	if (!a)
 		return NULL;
 	lookup_changed(a->mount, a->caller.thread);
@@ -32,9 +32,9 @@ static struct ask *begin(fuse_req_t req, ask_answer *answer, struct fs_op op, co
 	return a;
 }
 
-static void start(struct ask *take_ask, struct slice data)
+static void start(struct mount_request *take_ask, struct slice data)
 {
-	struct ask *a = take_ask;
+	struct mount_request *a = take_ask;
 	struct fs_op ops[3] = {
 		a->op, {.verb = FS_STAT, .ino = a->op.ino}, {.verb = FS_STAT, .ino = a->op.to}};
 	struct err e = {0};
@@ -50,7 +50,7 @@ static void start(struct ask *take_ask, struct slice data)
 }
 
 /* ENOENT is about the name only if the inodes that the kernel has named still exist. */
-static void refuse(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void refuse(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	if (error == ENOENT && !r[1].error && !r[n - 1].error)
 		fuse_reply_err(a->req, ENOENT);
@@ -60,7 +60,7 @@ static void refuse(struct ask *a, int error, const struct fs_reply *r, size_t n)
 
 /* --- making --- */
 
-static void answer_make(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_make(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	uint64_t asked_us = a->learning.asked_us;
 
@@ -87,7 +87,7 @@ static void make(fuse_req_t req, uint64_t parent, const char *name, mode_t mode,
 		.uid = fuse_req_ctx(req)->uid,
 		.gid = fuse_req_ctx(req)->gid,
 	};
-	struct ask *a = begin(req, answer_make, op, name, "");
+	struct mount_request *a = begin(req, answer_make, op, name, "");
 
 	if (a)
 		start(a, slice_str(target));
@@ -108,7 +108,7 @@ static void op_symlink(fuse_req_t req, const char *link, fuse_ino_t parent, cons
 	make(req, parent, name, S_IFLNK | 0777, 0, link);
 }
 
-static void answer_link(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_link(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	if (error) {
 		refuse(a, error, r, n);
@@ -120,7 +120,7 @@ static void answer_link(struct ask *a, int error, const struct fs_reply *r, size
 
 static void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t to, const char *name)
 {
-	struct ask *a =
+	struct mount_request *a =
 		begin(req, answer_link, (struct fs_op){.verb = FS_LINK, .to = to}, "", name);
 
 	if (!a)
@@ -144,10 +144,10 @@ static void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t to, const char *n
 
 /* Prepares for a name to go or to move, and returns FS_HELD if its file is open here, or may be.
  * The kernel has just looked it up, unless it is a directory. */
-static unsigned prepare(struct ask *a, uint64_t parent, const char *name)
+static unsigned prepare(struct mount_request *a, uint64_t parent, const char *name)
 {
 	struct mount *m = a->mount;
-	struct lookup last;
+	struct mount_lookup last;
 
 	lookup_last(m, a->caller.thread, false, &last);
 	bool known = last.source && last.parent == parent && strcmp(last.name, name) == 0;
@@ -188,7 +188,7 @@ static void note_renamed(struct mount *m, uint64_t ino, bool held)
 		handle_release_held(m, ino);
 }
 
-static void answer_remove(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_remove(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	if (error) {
 		refuse(a, error, r, n);
@@ -202,7 +202,7 @@ static void answer_remove(struct ask *a, int error, const struct fs_reply *r, si
 static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, unsigned flags)
 {
 	struct fs_op op = {.verb = FS_REMOVE, .ino = parent};
-	struct ask *a = begin(req, answer_remove, op, name, "");
+	struct mount_request *a = begin(req, answer_remove, op, name, "");
 
 	if (!a)
 		return;
@@ -221,7 +221,7 @@ static void op_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 	remove_name(req, parent, name, FS_DIR);
 }
 
-static void answer_rename(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_rename(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	const char *went = a->op.flags & FS_EXCHANGE ? NULL : a->name;
 	const char *came = went ? a->to_name : NULL;
@@ -259,7 +259,7 @@ static void op_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_
 		fuse_reply_err(req, EINVAL);
 		return;
 	}
-	struct ask *a = begin(req, answer_rename, op, name, to_name);
+	struct mount_request *a = begin(req, answer_rename, op, name, to_name);
 	if (!a)
 		return;
 	save_names(a->mount, parent, name);
@@ -277,7 +277,7 @@ static void reply_target(fuse_req_t req, struct slice target)
 	fuse_reply_buf(req, (const char *)target.p, target.n);
 }
 
-static void answer_readlink(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_readlink(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	(void)n;
 	if (error || !S_ISLNK(r->attr.mode))
@@ -289,8 +289,8 @@ static void answer_readlink(struct ask *a, int error, const struct fs_reply *r, 
 /* The lookup has brought the target, which matters if the link has been replaced since. */
 static void op_readlink(fuse_req_t req, fuse_ino_t ino)
 {
-	struct ask *a = ask_new(req, answer_readlink);
-	struct lookup last;
+	struct mount_request *a = ask_new(req, answer_readlink);
+	struct mount_lookup last;
 
 	if (!a)
 		return;

@@ -13,7 +13,7 @@ struct drop {
 	struct inode *inode;
 	uint64_t from;
 	bool extends;
-	struct waiting *waiting;
+	struct inode_waiter *waiting;
 };
 
 struct pages {
@@ -58,7 +58,7 @@ void pages_follow(struct inode *i, const struct fs_attr *attr)
 	exchange(i, pages_version(&i->cluster), pages_version(attr), false);
 }
 
-static bool enqueue(struct inode *i, uint64_t from, bool extends, struct waiting *w)
+static bool enqueue(struct inode *i, uint64_t from, bool extends, struct inode_waiter *w)
 {
 	struct pages *p = i->mount->pages;
 	struct drop *d = malloc(sizeof *d);
@@ -75,12 +75,12 @@ static bool enqueue(struct inode *i, uint64_t from, bool extends, struct waiting
 	return true;
 }
 
-bool pages_drop(struct inode *i, uint64_t from, struct waiting *w)
+bool pages_drop(struct inode *i, uint64_t from, struct inode_waiter *w)
 {
 	return enqueue(i, from, false, w);
 }
 
-bool pages_extend(struct inode *i, uint64_t from, struct waiting *w)
+bool pages_extend(struct inode *i, uint64_t from, struct inode_waiter *w)
 {
 	return enqueue(i, from, true, w);
 }
@@ -154,7 +154,7 @@ static void extend(struct inode *i, uint64_t from)
 static void drop(struct drop *take_drop)
 {
 	struct inode *i = take_drop->inode;
-	struct waiting *w = take_drop->waiting;
+	struct inode_waiter *w = take_drop->waiting;
 
 	(take_drop->extends ? extend : invalidate)(i, take_drop->from);
 	free(take_drop);

@@ -33,9 +33,9 @@ void pages_follow(struct inode *i, const struct fs_attr *attr);
 
 /* Makes the kernel drop the file's attributes, and its pages from that offset on. Then calls
  * w->done on the thread, unless w is NULL. false: no memory. */
-bool pages_drop(struct inode *i, uint64_t from, struct waiting *w);
+bool pages_drop(struct inode *i, uint64_t from, struct inode_waiter *w);
 /* The same; if another host has extended the file, also drops the padded page and sets the size.
  * With `from` UINT64_MAX it does only that. */
-bool pages_extend(struct inode *i, uint64_t from, struct waiting *w);
+bool pages_extend(struct inode *i, uint64_t from, struct inode_waiter *w);
 
 #endif

@@ -27,12 +27,12 @@ struct request {
 };
 
 /* Changes up to i->saved have been saved or lost. The caller has a reference. */
-static void wake(struct inode *i, int error, struct waiting **ready)
+static void wake(struct inode *i, int error, struct inode_waiter **ready)
 {
 	struct mount *m = i->mount;
 
-	for (struct waiting **at = &i->waiting; *at;) {
-		struct waiting *w = *at;
+	for (struct inode_waiter **at = &i->waiting; *at;) {
+		struct inode_waiter *w = *at;
 		if (w->want > i->saved) {
 			at = &w->next;
 			continue;
@@ -57,7 +57,7 @@ static void wake(struct inode *i, int error, struct waiting **ready)
 }
 
 /* Forgets all that is unsaved, here and in the kernel. */
-static void fail(struct inode *i, int error, const char *why, struct waiting **ready)
+static void fail(struct inode *i, int error, const char *why, struct inode_waiter **ready)
 {
 	mount_tell("unsaved changes of file %llu are lost: %s", (unsigned long long)i->id, why);
 	extents_drop(&i->extents, ~0u);
@@ -79,7 +79,7 @@ static void fail(struct inode *i, int error, const char *why, struct waiting **r
 	wake(i, error, ready);
 }
 
-void save_check_session(struct inode *i, uint64_t session, struct waiting **ready)
+void save_check_session(struct inode *i, uint64_t session, struct inode_waiter **ready)
 {
 	/* A request that is on its way may have arrived in time. */
 	if (!inode_is_saved(i) && !i->busy && i->session && i->session < session)
@@ -92,7 +92,7 @@ static void stored(void *ctx, int status, const struct fs_piece *piece, const st
 {
 	struct bunch *b = ctx;
 	struct inode *i = b->owner;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	pthread_mutex_lock(&i->lock);
 	if (status) {
@@ -111,7 +111,7 @@ static void stored(void *ctx, int status, const struct fs_piece *piece, const st
 	inode_put(i);
 }
 
-static void store(struct inode *i, struct bunch *take_bunch, struct waiting **ready)
+static void store(struct inode *i, struct bunch *take_bunch, struct inode_waiter **ready)
 {
 	struct bunch *b = take_bunch;
 	struct err e = {0};
@@ -128,7 +128,7 @@ static void store(struct inode *i, struct bunch *take_bunch, struct waiting **re
 	inode_put(i);
 }
 
-void save_seal(struct inode *i, struct waiting **ready)
+void save_seal(struct inode *i, struct inode_waiter **ready)
 {
 	struct bunch *b = i->filling;
 
@@ -141,7 +141,7 @@ void save_seal(struct inode *i, struct waiting **ready)
 
 /* Stores the wanted bytes that are only in memory. Those that were meant for the metadata are among
  * them if the file has grown meanwhile. */
-static void store_all(struct inode *i, struct waiting **ready)
+static void store_all(struct inode *i, struct inode_waiter **ready)
 {
 	if (i->filling && i->filling->born <= i->wanted)
 		save_seal(i, ready);
@@ -163,7 +163,7 @@ static void set_saving(struct inode *i, enum extent_state state)
 
 /* What was on its way is now what the cluster has. `attr` is NULL if it no longer has the file. */
 static void settle(struct inode *i, const struct request *r, const struct fs_attr *attr,
-		   struct waiting **ready)
+		   struct inode_waiter **ready)
 {
 	set_saving(i, EXTENT_CLEAN);
 	i->saved = i->going;
@@ -182,7 +182,7 @@ static void settle(struct inode *i, const struct request *r, const struct fs_att
 /* Another host has created the name first. The open had O_TRUNC, so it is as if it had come later,
  * provided that it would have been allowed. */
 static void change_over(struct inode *i, const struct request *r, const struct fs_attr *attr,
-			struct waiting **ready)
+			struct inode_waiter **ready)
 {
 	const struct opener *who = &i->making.opener;
 	bool owns = who->uid == 0 || who->uid == attr->uid;
@@ -217,7 +217,7 @@ static void learn_dir(struct inode *i, const struct request *r, const struct fs_
 }
 
 static void take_replies(struct inode *i, const struct request *r, const struct fs_reply *replies,
-			 struct waiting **ready)
+			 struct inode_waiter **ready)
 {
 	int error = 0;
 
@@ -246,7 +246,7 @@ static void saved(void *ctx, int status, const struct fs_reply *replies, size_t 
 {
 	struct request *r = ctx;
 	struct inode *i = r->inode;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	pthread_mutex_lock(&i->lock);
 	i->busy = false;
@@ -319,7 +319,7 @@ static size_t list_ops(struct inode *i, struct request *r, struct fs_op *ops)
 	return n;
 }
 
-static void send(struct inode *i, struct request *start, struct waiting **ready)
+static void send(struct inode *i, struct request *start, struct inode_waiter **ready)
 {
 	struct fs_op ops[OPS_MAX];
 	struct err e = {.code = ERR_NOMEM, .text = "out of memory"};
@@ -348,7 +348,7 @@ static void send(struct inode *i, struct request *start, struct waiting **ready)
 	free(r);
 }
 
-void save_make(struct inode *i, struct waiting **ready)
+void save_make(struct inode *i, struct inode_waiter **ready)
 {
 	struct request r = {.making = true};
 
@@ -359,7 +359,7 @@ void save_make(struct inode *i, struct waiting **ready)
 	send(i, &r, ready);
 }
 
-void save_proceed(struct inode *i, struct waiting **ready)
+void save_proceed(struct inode *i, struct inode_waiter **ready)
 {
 	struct request r = {.making = i->making.open, .set = i->set};
 	int error = 0;
@@ -382,13 +382,13 @@ void save_proceed(struct inode *i, struct waiting **ready)
 	send(i, &r, ready);
 }
 
-void save_begin_all(struct inode *i, struct waiting **ready)
+void save_begin_all(struct inode *i, struct inode_waiter **ready)
 {
 	i->wanted = i->changes;
 	save_proceed(i, ready);
 }
 
-void save_wait(struct inode *i, struct waiting *w, struct waiting **ready)
+void save_wait(struct inode *i, struct inode_waiter *w, struct inode_waiter **ready)
 {
 	w->want = i->changes;
 	inode_ready(w, 0, inode_is_saved(i) ? ready : &i->waiting);
@@ -398,11 +398,11 @@ void save_wait(struct inode *i, struct waiting *w, struct waiting **ready)
 /* --- waiting --- */
 
 struct blocked {
-	struct waiting waiting;
+	struct inode_waiter waiting;
 	struct latch latch;
 };
 
-static void unblock(struct waiting *w)
+static void unblock(struct inode_waiter *w)
 {
 	latch_done(&((struct blocked *)w)->latch);
 }
@@ -410,7 +410,7 @@ static void unblock(struct waiting *w)
 int save_now(struct inode *i)
 {
 	struct blocked b = {.waiting.done = unblock, .latch = LATCH(1)};
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	pthread_mutex_lock(&i->lock);
 	save_wait(i, &b.waiting, &ready);

@@ -21,18 +21,18 @@
 #include "console/fs/mount/inode.h"
 
 /* What is in `filling` does not change any more, and goes to the nodes. */
-void save_seal(struct inode *i, struct waiting **ready);
+void save_seal(struct inode *i, struct inode_waiter **ready);
 /* Tells the cluster of a new file, without its contents. */
-void save_make(struct inode *i, struct waiting **ready);
+void save_make(struct inode *i, struct inode_waiter **ready);
 /* Begins to save what is unsaved now. */
-void save_begin_all(struct inode *i, struct waiting **ready);
+void save_begin_all(struct inode *i, struct inode_waiter **ready);
 /* Calls w->done when what is unsaved now is saved, or has failed. */
-void save_wait(struct inode *i, struct waiting *w, struct waiting **ready);
+void save_wait(struct inode *i, struct inode_waiter *w, struct inode_waiter **ready);
 /* Sends the next request, if one is wanted and no other is on its way. */
-void save_proceed(struct inode *i, struct waiting **ready);
+void save_proceed(struct inode *i, struct inode_waiter **ready);
 /* Drops the unsaved changes if they are from a session before this one, since they cannot be saved.
  */
-void save_check_session(struct inode *i, uint64_t session, struct waiting **ready);
+void save_check_session(struct inode *i, uint64_t session, struct inode_waiter **ready);
 
 /* These wait, without the inode's lock. */
 

@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
-static void answer_statfs(struct ask *a, int error, const struct fs_reply *r, size_t n)
+static void answer_statfs(struct mount_request *a, int error, const struct fs_reply *r, size_t n)
 {
 	struct content_space space = {.total_bytes = a->to, .free_bytes = a->number};
 	struct fs_info info;
@@ -31,7 +31,7 @@ static void answer_statfs(struct ask *a, int error, const struct fs_reply *r, si
 
 static void op_statfs(fuse_req_t req, fuse_ino_t ino)
 {
-	struct ask *a = ask_new(req, answer_statfs);
+	struct mount_request *a = ask_new(req, answer_statfs);
 	struct fs_op op = {.verb = FS_INFO};
 	struct content_space space;
 	struct err e = {0};

@@ -10,7 +10,7 @@
 
 static void look_at(struct inode *i, uint64_t now_ms, bool pressed, bool hurry)
 {
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	pthread_mutex_lock(&i->lock);
 	uint64_t age_ms = now_ms - i->since_ms;

@@ -62,7 +62,7 @@ static int fill(struct inode *i, const uint8_t *p, size_t n, uint64_t offset)
 }
 
 static int take(struct inode *i, const uint8_t *from, size_t n, uint64_t offset,
-		struct waiting **ready)
+		struct inode_waiter **ready)
 {
 	uint32_t errors = i->errors;
 	int error = 0;
@@ -106,8 +106,8 @@ static int take(struct inode *i, const uint8_t *from, size_t n, uint64_t offset,
 
 /* --- answering --- */
 
-struct written {
-	struct waiting waiting;
+struct mount_write {
+	struct inode_waiter waiting;
 	struct parked parked;
 	fuse_req_t req;
 	struct inode *inode; /* the handle's */
@@ -118,7 +118,8 @@ struct written {
 
 static void answer(struct parked *p)
 {
-	struct written *w = (struct written *)((char *)p - offsetof(struct written, parked));
+	struct mount_write *w =
+		(struct mount_write *)((char *)p - offsetof(struct mount_write, parked));
 
 	if (w->waiting.error)
 		fuse_reply_err(w->req, w->waiting.error);
@@ -128,11 +129,11 @@ static void answer(struct parked *p)
 }
 
 /* Waits for the save if the write is synchronous, and then for memory. */
-static void go_on(struct waiting *waiting)
+static void go_on(struct inode_waiter *waiting)
 {
-	struct written *w = (struct written *)waiting;
+	struct mount_write *w = (struct mount_write *)waiting;
 	struct inode *i = w->inode;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 
 	if (w->syncs && !waiting->error) {
 		w->syncs = false;
@@ -149,9 +150,9 @@ static void go_on(struct waiting *waiting)
 	budget_park(&i->mount->budget, &w->parked);
 }
 
-static void pages_dropped(struct waiting *waiting)
+static void pages_dropped(struct inode_waiter *waiting)
 {
-	struct inode *i = ((struct written *)waiting)->inode;
+	struct inode *i = ((struct mount_write *)waiting)->inode;
 
 	pthread_mutex_lock(&i->lock);
 	i->bypassing--;
@@ -162,7 +163,7 @@ static void pages_dropped(struct waiting *waiting)
 
 /* For a write that bypasses the page cache, the kernel neither clears setuid nor reliably drops the
  * pages that other descriptors have cached. Returns whether `w` waits for that. */
-static bool write_directly(struct inode *i, struct written *w, uint64_t from)
+static bool write_directly(struct inode *i, struct mount_write *w, uint64_t from)
 {
 	uint32_t mode = fs_without_setuid(i->attr.mode);
 	bool clears = fuse_req_ctx(w->req)->uid != 0 && mode != i->attr.mode;
@@ -210,14 +211,14 @@ static void op_write(fuse_req_t req, fuse_ino_t ino, const char *p, size_t n, of
 	struct inode *i = h->inode;
 	/* fcntl can change O_APPEND, but not whether the page cache is used. */
 	bool appends = fi->flags & O_APPEND && !fi->writepage, direct = h->direct && !fi->writepage;
-	struct waiting *ready = NULL;
+	struct inode_waiter *ready = NULL;
 	struct err e = {0};
 	uint64_t session = 0;
 
 	(void)ino;
 	int error = volume_session(i->mount->volume, &session, &e) ? volume_errno(&e)
 								   : locks_check(h, session);
-	struct written *w = error ? NULL : malloc(sizeof *w);
+	struct mount_write *w = error ? NULL : malloc(sizeof *w);
 	if (!w) {
 		pthread_mutex_lock(&i->lock);
 		pages_drop(i, (uint64_t)offset, NULL);
@@ -226,13 +227,13 @@ static void op_write(fuse_req_t req, fuse_ino_t ino, const char *p, size_t n, of
 		return;
 	}
 	bool probes = i->mount->lacks_space && !fi->writepage;
-	*w = (struct written){.waiting.done = go_on,
-			      .parked.go = answer,
-			      .req = req,
-			      .inode = i,
-			      .n = n,
-			      .syncs = probes || (direct && fi->flags & O_DSYNC),
-			      .probes = probes};
+	*w = (struct mount_write){.waiting.done = go_on,
+				  .parked.go = answer,
+				  .req = req,
+				  .inode = i,
+				  .n = n,
+				  .syncs = probes || (direct && fi->flags & O_DSYNC),
+				  .probes = probes};
 	error = begin(h, appends, fi->writepage);
 	uint64_t at = appends ? i->attr.size : (uint64_t)offset;
 	if (!error) {

@@ -182,7 +182,7 @@ static void on_piece(void *ctx, int status, const struct fs_piece *piece, const 
 }
 
 /* Stores the text as one chunk and puts it n times into the file, at every second offset. */
-static void write_pieces(struct content *content, struct fs_op write, const char *text,
+static void write_pieces(struct fs_content *content, struct fs_op write, const char *text,
 			 uint64_t from, unsigned n)
 {
 	struct storing s = {.latch = LATCH(1)};
@@ -212,7 +212,7 @@ static void many_pieces(void)
 			     .name = slice_str("pieces"),
 			     .mode = S_IFREG | 0644};
 	struct fs_op write = {.verb = FS_WRITE};
-	struct content *content;
+	struct fs_content *content;
 	struct fs_reply reply;
 	struct err e = {0};
 
@@ -250,7 +250,7 @@ static void on_stored(void *ctx, int status, const struct fs_piece *piece, const
 static void close_all(void)
 {
 	struct fs_op op = {.verb = FS_STAT, .ino = FS_ROOT};
-	struct content *content;
+	struct fs_content *content;
 	struct err e = {0};
 	uint64_t session;
 

@@ -30,7 +30,7 @@ struct node {
 	unsigned step;	  /* in its round */
 	uint64_t round_ms, restart_ms;
 	json_t *problems;
-	struct survey survey;
+	struct alert_survey survey;
 	struct decider decider;
 	json_t *saved; /* its incidents */
 	int64_t saved_digest;
@@ -45,7 +45,7 @@ static struct {
 	const struct node *sender; /* of the last message */
 	unsigned received_n, duplicates;
 	unsigned unshared; /* successes that only a node knew which then went down */
-	struct incident received[RECEIVED_MAX]; /* without duplicates */
+	struct alert_incident received[RECEIVED_MAX]; /* without duplicates */
 } w;
 
 static void start(struct node *n)
@@ -164,7 +164,7 @@ static bool has_received(const char *id, enum incident_sent sent)
 
 static void deliver(struct node *n)
 {
-	const struct incident *m = &n->decider.message;
+	const struct alert_incident *m = &n->decider.message;
 
 	EXPECT(w.received_n < RECEIVED_MAX);
 	EXPECT(m->sent == SENT_NOTHING || has_received(m->id, SENT_NOTHING));
@@ -353,7 +353,7 @@ static unsigned firing(unsigned kind, uint32_t subject)
 {
 	unsigned n = 0;
 
-	for (const struct incident *i = w.received; i < w.received + w.received_n; i++)
+	for (const struct alert_incident *i = w.received; i < w.received + w.received_n; i++)
 		n += i->cause.kind == kind && i->cause.subject == subject &&
 		     !has_received(i->id, SENT_FIRING);
 	return n;
@@ -421,7 +421,7 @@ static void run_scenario(void **state)
 
 static void a_detail_mentions_nobody(void **state)
 {
-	const struct incident i = {.cause = {.detail = "<!here> & @all \xc3"}};
+	const struct alert_incident i = {.cause = {.detail = "<!here> & @all \xc3"}};
 	json_t *o = payload_incident("c", "n1", &i);
 
 	(void)state;

@@ -19,7 +19,7 @@ int volume_ask(struct volume *v, const struct fs_op *ops, size_t n, unsigned fla
 }
 
 /* Only chunk 2 exists. Each of its bytes is its offset. */
-int content_load(struct content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
+int content_load(struct fs_content *c, const struct fs_piece *piece, uint64_t from, uint32_t n,
 		 void *to, struct err *e)
 {
 	(void)c;

@@ -419,7 +419,7 @@ static enum holder_state holder_of(void *ctx, uint32_t node)
 static void a_new_chunk_needs_a_copy_on_a_node_that_stays(void **state)
 {
 	static enum holder_state node_1;
-	static const struct holders holders = {holder_of, &node_1};
+	static const struct chunk_holders holders = {holder_of, &node_1};
 
 	(void)state;
 	holders_set(&holders);

@@ -14,7 +14,7 @@
 
 static void check_place(const char *text, const char *volume, const char *path, bool directory)
 {
-	struct place p;
+	struct fs_place p;
 	struct err e = {0};
 
 	assert_int_equal(place_parse(text, &p, &e), 0);
@@ -41,7 +41,7 @@ static void what_is_no_path_is_refused(void **state)
 {
 	static const char *const wrong[] = {"", ":", "docs", "/docs:/a", "1:/a", "a b:/c", "ä:/b"};
 	char text[FS_PATH_MAX + 100] = "docs:/";
-	struct place p;
+	struct fs_place p;
 	struct err e = {0};
 
 	(void)state;
@@ -72,7 +72,7 @@ static void a_whole_file_system_may_be_named_with_its_colon(void **state)
 
 static void check_relative(const char *link, const char *to, const char *wanted)
 {
-	struct place a, b;
+	struct fs_place a, b;
 	struct buf text;
 
 	assert_int_equal(place_parse(link, &a, NULL), 0);

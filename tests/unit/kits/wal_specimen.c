@@ -244,10 +244,11 @@ unsigned specimen_kinds(void)
 }
 
 /* Finds a valid frame at `at`. */
-static bool frame_there(const uint8_t *bytes, uint32_t seed, uint32_t at, struct frame *ret_frame)
+static bool frame_there(const uint8_t *bytes, uint32_t seed, uint32_t at,
+			struct wal_frame *ret_frame)
 {
 	const uint8_t *p = bytes + at;
-	struct frame f;
+	struct wal_frame f;
 
 	if (at + FRAME_HEADER_BYTES > SPECIMEN_SEGMENT_BYTES ||
 	    !frame_decode(p, at, SPECIMEN_SEGMENT_BYTES - at, &f))
@@ -257,7 +258,7 @@ static bool frame_there(const uint8_t *bytes, uint32_t seed, uint32_t at, struct
 			       frame_bytes(f.length) - FRAME_HEADER_BYTES);
 }
 
-static void add_frame(struct specimen_segment *seg, uint32_t at, const struct frame *f)
+static void add_frame(struct specimen_segment *seg, uint32_t at, const struct wal_frame *f)
 {
 	assert(seg->sound_n < SPECIMEN_FRAMES_MAX);
 	seg->frames[seg->sound_n++] = (struct specimen_frame){
@@ -273,7 +274,7 @@ static void add_frame(struct specimen_segment *seg, uint32_t at, const struct fr
 static void map_segment(struct specimen_segment *seg)
 {
 	struct segment_header h;
-	struct frame f;
+	struct wal_frame f;
 	uint32_t crc, at = SEGMENT_HEADER_BYTES;
 	struct err e;
 	int rc = segment_header_decode(seg->bytes, &h, &crc, &e);

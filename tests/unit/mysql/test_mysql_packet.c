@@ -217,7 +217,7 @@ static enum packet_type type_of(const char *declared, struct value a, struct val
 	struct sql_result_cursor cursor;
 	struct sql_rows_writer w;
 	struct sql_result r;
-	struct rows rows;
+	struct wire_rows rows;
 	struct buf b;
 
 	buf_init(&b, 1000);

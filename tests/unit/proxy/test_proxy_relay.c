@@ -72,7 +72,7 @@ static void put_item(struct buf *b, uint64_t key, size_t length)
 static void items_behave_like_an_array(void **state)
 {
 	struct prng random = {2};
-	struct items items = {0};
+	struct state_items items = {0};
 	size_t lengths[40] = {0};
 	struct buf b, wanted;
 

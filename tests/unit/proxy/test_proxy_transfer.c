@@ -14,7 +14,7 @@
 static const struct cluster_conf conf = {.id = "shop", .user = "web"};
 
 /* Opens a transfer as the successor of release 0.5.0 does. */
-static void succeed(struct transfer *t, const struct transfer *old, const char *version,
+static void succeed(struct proxy_transfer *t, const struct proxy_transfer *old, const char *version,
 		    const char *identity)
 {
 	char value[100];
@@ -28,7 +28,7 @@ static void succeed(struct transfer *t, const struct transfer *old, const char *
 
 static void a_successor_declines_what_it_cannot_resume(void **state)
 {
-	struct transfer old, next;
+	struct proxy_transfer old, next;
 
 	(void)state;
 	assert_int_equal(transfer_open(&old, &conf, NULL), 0);
@@ -47,7 +47,7 @@ static void a_session_of_version_1_is_read(void **state)
 {
 	static const char record[] = "\x85\x80\x80\x80\x04\1\2\0\x09localhost\4\3\2ab\1j\2in\3new";
 	static struct proxy proxy;
-	struct transfer old, next;
+	struct proxy_transfer old, next;
 	int fds[] = {socket(AF_UNIX, SOCK_STREAM, 0), memfd_create("record", 0)};
 	union {
 		struct cmsghdr header;
@@ -84,7 +84,7 @@ static void a_session_of_version_1_is_read(void **state)
 
 #define QUEUED 100
 
-static void queue_sessions(struct transfer *t, struct proxy *proxy)
+static void queue_sessions(struct proxy_transfer *t, struct proxy *proxy)
 {
 	for (uint32_t id = 0; id < QUEUED; id++) {
 		struct proxy_session s = {.id = id};
@@ -94,7 +94,7 @@ static void queue_sessions(struct transfer *t, struct proxy *proxy)
 	}
 }
 
-static void receive_sessions(struct transfer *t, struct proxy *proxy, atomic_uint *counts)
+static void receive_sessions(struct proxy_transfer *t, struct proxy *proxy, atomic_uint *counts)
 {
 	for (struct proxy_session *s; (s = transfer_receive(t, proxy)); free(s)) {
 		counts[s->id]++;
@@ -108,7 +108,7 @@ static void two_receivers_get_each_session_once(void **state)
 	static struct proxy proxy;
 	atomic_uint *counts = mmap(NULL, QUEUED * sizeof *counts, PROT_READ | PROT_WRITE,
 				   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	struct transfer t;
+	struct proxy_transfer t;
 
 	(void)state;
 	assert_int_equal(transfer_open(&t, &conf, NULL), 0);
@@ -125,7 +125,7 @@ static void two_receivers_get_each_session_once(void **state)
 	munmap(counts, QUEUED * sizeof *counts);
 }
 
-static void see(struct positions *all, uint64_t index)
+static void see(struct proxy_positions *all, uint64_t index)
 {
 	struct buf b;
 
@@ -136,7 +136,7 @@ static void see(struct positions *all, uint64_t index)
 }
 
 /* The index that a node is told next; 0: none. */
-static uint64_t told(struct positions *all, uint64_t *version)
+static uint64_t told(struct proxy_positions *all, uint64_t *version)
 {
 	struct relay_position p = {0};
 	struct buf b;
@@ -152,8 +152,8 @@ static uint64_t told(struct positions *all, uint64_t *version)
 
 static void each_process_reads_what_the_other_has_written(void **state)
 {
-	struct transfer old, next;
-	struct positions a = {.shared = &old.positions}, b = {.shared = &next.positions};
+	struct proxy_transfer old, next;
+	struct proxy_positions a = {.shared = &old.positions}, b = {.shared = &next.positions};
 	uint64_t a_version = 0, b_version = 0;
 
 	(void)state;

@@ -14,7 +14,7 @@
 
 /* --- a text of several statements --- */
 
-static void expect_statement(struct batch *b, const char *text, uint32_t used_n, uint32_t first)
+static void expect_statement(struct sql_batch *b, const char *text, uint32_t used_n, uint32_t first)
 {
 	struct buf out;
 	struct err e = {0};
@@ -30,7 +30,7 @@ static void expect_statement(struct batch *b, const char *text, uint32_t used_n,
 
 static void statements_end_at_semicolons_outside_of_quotes(void **state)
 {
-	struct batch b;
+	struct sql_batch b;
 
 	(void)state;
 	assert_int_equal(batch_init(&b,
@@ -52,7 +52,7 @@ static void statements_end_at_semicolons_outside_of_quotes(void **state)
 
 static void parameters_are_one_list_for_all_statements(void **state)
 {
-	struct batch b;
+	struct sql_batch b;
 
 	(void)state;
 	assert_int_equal(
@@ -67,7 +67,7 @@ static void a_parameter_that_is_not_there_is_refused(void **state)
 {
 	static const char *const wrong[] = {"SELECT $2", "SELECT ?, ?", "SELECT :a", "SELECT $0",
 					    "SELECT $99999999999999999999"};
-	struct batch b;
+	struct sql_batch b;
 	struct buf out;
 	struct err e;
 

@@ -58,7 +58,7 @@ static void fill(bool can, bool takes)
 	struct disk disk = *disk_real();
 	struct disk_file *file;
 	struct prng r = {7};
-	struct append a;
+	struct wal_appender a;
 	struct err e;
 
 	disk.past_cache = watch_past_cache;
@@ -151,7 +151,7 @@ static void a_file_that_has_become_shorter_is_not_filled_up(void **state)
 	struct disk disk = *disk_real();
 	struct iovec part = {path, 10};
 	struct disk_file *file;
-	struct append a;
+	struct wal_appender a;
 	struct err e;
 
 	(void)state;

@@ -50,7 +50,7 @@ static void forge_header(struct forge *f)
 	f->chain = segment_header_encode(&f->h, f->bytes);
 }
 
-static void put_frame(struct forge *f, struct frame frame, const void *p, uint32_t n)
+static void put_frame(struct forge *f, struct wal_frame frame, const void *p, uint32_t n)
 {
 	struct slice payload = slice_of(p, n);
 
@@ -67,10 +67,10 @@ static void put_frame(struct forge *f, struct frame frame, const void *p, uint32
 static void put(struct forge *f, enum frame_kind kind, uint32_t group, uint64_t index,
 		uint64_t term)
 {
-	put_frame(
-		f,
-		(struct frame){.kind = (uint8_t)kind, .group = group, .index = index, .term = term},
-		kind == FRAME_ENTRY ? "entry" : NULL, kind == FRAME_ENTRY ? 5 : 0);
+	put_frame(f,
+		  (struct wal_frame){
+			  .kind = (uint8_t)kind, .group = group, .index = index, .term = term},
+		  kind == FRAME_ENTRY ? "entry" : NULL, kind == FRAME_ENTRY ? 5 : 0);
 }
 
 static void put_state(struct forge *f, uint32_t group, uint64_t last, const struct frame_state *s,
@@ -85,7 +85,8 @@ static void put_state(struct forge *f, uint32_t group, uint64_t last, const stru
 		memcpy(bytes + n, s->meta.p, s->meta.n);
 		n += (uint32_t)s->meta.n;
 	}
-	put_frame(f, (struct frame){.kind = FRAME_STATE, .group = group, .index = last}, bytes, n);
+	put_frame(f, (struct wal_frame){.kind = FRAME_STATE, .group = group, .index = last}, bytes,
+		  n);
 }
 
 /* A header that says that the state frames so far are synced needs to be known before them. */
@@ -265,7 +266,7 @@ static void forge_sealed(struct forge *f, bool with_meta)
 	put(f, FRAME_ENTRY, 1, 2, 3);
 	put(f, FRAME_COMPACT, 1, 1, 2);
 	if (with_meta)
-		put_frame(f, (struct frame){.kind = FRAME_META, .group = 1}, "meta", 4);
+		put_frame(f, (struct wal_frame){.kind = FRAME_META, .group = 1}, "meta", 4);
 	put(f, FRAME_SEAL, 0, 0, 0);
 	forge_file(f, FIRST);
 }
@@ -420,7 +421,7 @@ static void states_too_large_for_the_segments_are_told(void **state)
 
 	(void)state;
 	forge_begin(&f, NULL);
-	put_frame(&f, (struct frame){.kind = FRAME_META, .group = 1}, meta, sizeof meta);
+	put_frame(&f, (struct wal_frame){.kind = FRAME_META, .group = 1}, meta, sizeof meta);
 	forge_file(&f, FIRST);
 	assert_int_equal(try_open(f.d, &w, &e), ERR_INVALID);
 	assert_non_null(strstr(e.text, "too small"));
@@ -440,7 +441,7 @@ static void a_frame_in_the_seals_place_does_not_count(void **state)
 	(void)state;
 	forge_begin(&f, NULL);
 	put(&f, FRAME_ENTRY, 1, 1, 1);
-	put_frame(&f, (struct frame){.kind = FRAME_ENTRY, .group = 1, .index = 2, .term = 1},
+	put_frame(&f, (struct wal_frame){.kind = FRAME_ENTRY, .group = 1, .index = 2, .term = 1},
 		  payload, BYTES - f.at - FRAME_HEADER_BYTES);
 	forge_file(&f, FIRST);
 	assert_int_equal(try_open(f.d, &w, &e), 0);
@@ -456,7 +457,7 @@ static void a_frame_in_the_seals_place_does_not_count(void **state)
 static void the_furthest_voucher_is_named(void **state)
 {
 	struct forge f;
-	struct frame frame = {.kind = FRAME_SYNCED};
+	struct wal_frame frame = {.kind = FRAME_SYNCED};
 
 	(void)state;
 	forge_begin(&f, NULL);
@@ -498,7 +499,7 @@ static void what_changes_under_a_reader_is_told(void **state)
 			put(&other, FRAME_ENTRY, 1, 3, 1);
 		else /* one that takes all the room there is */
 			put_frame(&other,
-				  (struct frame){
+				  (struct wal_frame){
 					  .kind = FRAME_ENTRY, .group = 2, .index = 1, .term = 1},
 				  f.bytes, BYTES - second - FRAME_HEADER_BYTES);
 		assert_true(faulty_poke(f.d, FIRST, second, other.bytes + second, BYTES - second));

@@ -21,7 +21,7 @@ enum arguments {
 	AS_JSON, /* … and stay numbers, and true and false are kept */
 };
 
-struct call {
+struct call_mapping {
 	const char *name, *becomes;
 	int base; /* enum my_base, or: */
 	enum arguments arguments;
@@ -33,7 +33,7 @@ struct call {
 #define UNSIGNED_INT -3
 #define MANY -2 /* more than that: call_many.c */
 
-static const struct call calls[] = {
+static const struct call_mapping calls[] = {
 	{"SIGN", "my_sign", MY_INT, AS_NUMBER, 1, 1},
 	{"SQRT", "my_sqrt", MY_DOUBLE, AS_NUMBER, 1, 1},
 	{"EXP", "my_exp", MY_DOUBLE, AS_NUMBER, 1, 1},
@@ -206,7 +206,7 @@ static const struct call calls[] = {
 };
 
 /* MySQL 8's. Users of MariaDB have stored functions of these names, which go first. */
-static const struct call newer_calls[] = {
+static const struct call_mapping newer_calls[] = {
 	{"UUID_TO_BIN", "my_uuid_to_bin", MY_VARBINARY, AS_TEXT, 1, 2},
 	{"BIN_TO_UUID", "my_bin_to_uuid", MY_VARCHAR, AS_TEXT, 1, 2},
 	{"IS_UUID", "my_is_uuid", TRUTH, AS_TEXT, 1, 1},
@@ -237,7 +237,8 @@ static uint32_t length_of(int base)
 	}
 }
 
-static struct typed result_of(const struct emit *m, const struct call *c, struct typed texts)
+static struct typed result_of(const struct emit *m, const struct call_mapping *c,
+			      struct typed texts)
 {
 	if (c->base == TRUTH)
 		return typed_truth(false);
@@ -363,7 +364,7 @@ static void unite_numbers(struct emit *m, struct operands all)
 			*t = convert_to_number(m, *t);
 }
 
-static struct typed argument(struct emit *m, const struct ast *x, const struct call *c,
+static struct typed argument(struct emit *m, const struct ast *x, const struct call_mapping *c,
 			     const struct ast *a, unsigned place)
 {
 	struct typed t;
@@ -409,8 +410,9 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 }
 
 /* Calls whose SQL function alone does not give MySQL's result. `t` is the call with `list`. */
-static struct typed corrected_call(struct emit *m, const struct ast *x, const struct call *c,
-				   const struct term *list, struct typed t)
+static struct typed corrected_call(struct emit *m, const struct ast *x,
+				   const struct call_mapping *c, const struct term *list,
+				   struct typed t)
 {
 	if (call_is(x, "IS_IPV4 IS_IPV6 IS_IPV4_COMPAT IS_IPV4_MAPPED") &&
 	    m->c->session->variables->defaults.compat)
@@ -420,7 +422,7 @@ static struct typed corrected_call(struct emit *m, const struct ast *x, const st
 	return t;
 }
 
-static struct typed by_table(struct emit *m, const struct ast *x, const struct call *c)
+static struct typed by_table(struct emit *m, const struct ast *x, const struct call_mapping *c)
 {
 	struct typed texts = typed_of(MY_NULL), t = typed_of(MY_UNKNOWN);
 	int n = (int)ast_count(x);
@@ -500,8 +502,9 @@ bool call_is(const struct ast *x, const char *names)
 
 struct typed call_resolve(struct emit *m, const struct ast *x)
 {
-	static const struct call replaces = {"REPLACE", "my_replace", MY_VARCHAR, AS_TEXT, 3, MANY};
-	static const struct call pretty = {
+	static const struct call_mapping replaces = {"REPLACE", "my_replace", MY_VARCHAR, AS_TEXT,
+						     3,		MANY};
+	static const struct call_mapping pretty = {
 		"JSON_PRETTY", "my_json_pretty", MY_LONGTEXT, AS_THEY_ARE, 1, 1};
 	struct typed t = typed_of(MY_UNKNOWN);
 

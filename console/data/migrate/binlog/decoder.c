@@ -21,7 +21,7 @@ struct mapped_table {
 	struct binlog_table table;
 };
 
-struct transaction {
+struct binlog_transaction {
 	enum { OUTSIDE, ONE_STATEMENT, UNTIL_COMMIT } extent;
 	bool ends; /* its SOURCE_COMMIT is due */
 	bool has_changes, xa;
@@ -41,7 +41,7 @@ struct binlog_decoder {
 	uint64_t active;   /* the databases whose positions have been passed */
 	uint64_t isolated; /* those that have passed check_isolated() since the last DDL */
 	bool logs_temporary_tables;
-	struct transaction transaction;
+	struct binlog_transaction transaction;
 	struct {
 		uint64_t xid, databases;
 	} prepared[PREPARED_MAX];
@@ -329,7 +329,7 @@ static int deliver(const struct binlog_decoder *d, enum source_change_kind kind,
 
 static int on_query(struct binlog_decoder *d, struct source_change *c, struct err *e)
 {
-	struct transaction *t = &d->transaction;
+	struct binlog_transaction *t = &d->transaction;
 
 	if (read_query(d, e))
 		return e->code;
@@ -375,11 +375,11 @@ static int on_gtid(struct binlog_decoder *d, struct rd *r, struct err *e)
 {
 	enum { FLAGS_OFFSET = 12, STANDALONE = 1, PREPARES_XA = 64 }; /* MariaDB logs no BEGIN */
 	enum { COMMIT_TIME_OFFSET = 42, COMMIT_TIME_BITS = 55 };
-	struct transaction *t = &d->transaction;
+	struct binlog_transaction *t = &d->transaction;
 
 	if (t->has_changes)
 		return binlog_malformed("a transaction", e);
-	*t = (struct transaction){.extent = ONE_STATEMENT};
+	*t = (struct binlog_transaction){.extent = ONE_STATEMENT};
 	if (d->event.type == BINLOG_MARIADB_GTID) {
 		rd_take(r, FLAGS_OFFSET);
 		unsigned flags = rd_u8(r);
@@ -429,7 +429,7 @@ static bool is_harmless(const struct binlog_event *v)
 
 static int on_event(struct binlog_decoder *d, struct source_change *c, struct err *e)
 {
-	struct transaction *t = &d->transaction;
+	struct binlog_transaction *t = &d->transaction;
 	struct binlog_event *v = &d->event;
 
 	if (pass_positions(d, e))
@@ -480,7 +480,7 @@ static int commit(struct binlog_decoder *d, struct source_change *c)
 	c->position = d->events.after;
 	c->time_us = d->transaction.time_us ? d->transaction.time_us
 					    : d->event.time_s * UINT64_C(1000000);
-	d->transaction = (struct transaction){0};
+	d->transaction = (struct binlog_transaction){0};
 	forget_tables(d);
 	return deliver(d, SOURCE_COMMIT, c);
 }

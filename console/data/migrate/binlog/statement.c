@@ -8,7 +8,7 @@
 #define NAME_SIZE (2 * REMOTE_NAME_SIZE)
 
 /* A copy of it looks ahead. */
-struct scan {
+struct binlog_scan {
 	const struct binlog_query *q;
 	const char *database;
 	bool folds_case;
@@ -31,24 +31,24 @@ bool binlog_is_database(struct slice name, const char *database, bool folds_case
 			  : slice_eq(name, slice_str(database));
 }
 
-static bool is_ours(const struct scan *s, struct slice name)
+static bool is_ours(const struct binlog_scan *s, struct slice name)
 {
 	return binlog_is_database(name, s->database, s->folds_case);
 }
 
-static void advance(struct scan *s)
+static void advance(struct binlog_scan *s)
 {
 	s->previous = s->token;
 	s->token = my_lexer_next(&s->lexer);
 }
 
-static bool at_end(const struct scan *s)
+static bool at_end(const struct binlog_scan *s)
 {
 	return s->token.word == S_END;
 }
 
 /* `words` are alternatives, separated by blanks. */
-static bool is(const struct scan *s, const char *words)
+static bool is(const struct binlog_scan *s, const char *words)
 {
 	struct lexeme word = {.kind = LEXEME_WORD,
 			      .text = slice_of(s->q->sql.p + s->token.at, s->token.n)};
@@ -56,7 +56,7 @@ static bool is(const struct scan *s, const char *words)
 	return s->previous.word != S_DOT && lexeme_in(&word, words);
 }
 
-static bool take(struct scan *s, const char *words)
+static bool take(struct binlog_scan *s, const char *words)
 {
 	bool found = is(s, words);
 
@@ -65,20 +65,20 @@ static bool take(struct scan *s, const char *words)
 	return found;
 }
 
-static void take_all(struct scan *s, const char *words)
+static void take_all(struct binlog_scan *s, const char *words)
 {
 	while (is(s, words))
 		advance(s);
 }
 
-static bool skip_past(struct scan *s, const char *words)
+static bool skip_past(struct binlog_scan *s, const char *words)
 {
 	while (!at_end(s) && !is(s, words))
 		advance(s);
 	return take(s, words);
 }
 
-static struct slice take_name(struct scan *s, uint8_t space[NAME_SIZE])
+static struct slice take_name(struct binlog_scan *s, uint8_t space[NAME_SIZE])
 {
 	bool valid = s->token.n <= NAME_SIZE && s->token.word != S_BAD;
 	size_t n = valid ? my_token_unescape(&s->lexer, &s->token, space) : 0;
@@ -87,7 +87,7 @@ static struct slice take_name(struct scan *s, uint8_t space[NAME_SIZE])
 	return slice_of(space, n);
 }
 
-static struct object take_object(struct scan *s)
+static struct object take_object(struct binlog_scan *s)
 {
 	uint8_t space[NAME_SIZE];
 	size_t start = s->token.at;
@@ -106,7 +106,7 @@ static enum binlog_effect change_of(struct object o)
 	return o.ours && !o.internal ? LOGGED_SCHEMA : LOGGED_NOTHING;
 }
 
-static enum binlog_effect of_write(struct scan *s)
+static enum binlog_effect of_write(struct binlog_scan *s)
 {
 	struct rd accessed = rd_of(s->q->accessed);
 
@@ -125,7 +125,7 @@ static enum binlog_effect of_write(struct scan *s)
 }
 
 /* The tables of a DROP or the pairs of a RENAME, which can be in several databases. */
-static enum binlog_effect of_list(struct scan *s, const char *command, bool pairs)
+static enum binlog_effect of_list(struct binlog_scan *s, const char *command, bool pairs)
 {
 	size_t ours = 0, all = 0;
 
@@ -149,7 +149,8 @@ static enum binlog_effect of_list(struct scan *s, const char *command, bool pair
 	return ours ? LOGGED_SCHEMA : LOGGED_NOTHING;
 }
 
-static enum binlog_effect of_create_table(struct scan *s, struct object table, bool temporary)
+static enum binlog_effect of_create_table(struct binlog_scan *s, struct object table,
+					  bool temporary)
 {
 	take(s, "(");
 	if (take(s, "LIKE") && !take_object(s).ours && !temporary &&
@@ -167,7 +168,7 @@ static enum binlog_effect of_create_table(struct scan *s, struct object table, b
 	return temporary && table.ours ? LOGGED_TEMPORARY : change_of(table);
 }
 
-static enum binlog_effect of_alter_table(struct scan *s, struct object table)
+static enum binlog_effect of_alter_table(struct binlog_scan *s, struct object table)
 {
 	while (!at_end(s)) {
 		if (take(s, "RENAME")) {
@@ -193,7 +194,7 @@ static enum binlog_effect of_alter_table(struct scan *s, struct object table)
 }
 
 /* The tables of its query are in the default database, which need not be the view's. */
-static enum binlog_effect of_view(struct scan *s, struct object view)
+static enum binlog_effect of_view(struct binlog_scan *s, struct object view)
 {
 	while (view.ours && s->q->database.n && !is_ours(s, s->q->database) &&
 	       skip_past(s, "FROM JOIN")) {
@@ -204,7 +205,7 @@ static enum binlog_effect of_view(struct scan *s, struct object view)
 	return change_of(view);
 }
 
-static enum binlog_effect of_event(struct scan *s, struct object event)
+static enum binlog_effect of_event(struct binlog_scan *s, struct object event)
 {
 	while (!at_end(s) && !is(s, "DO RENAME"))
 		advance(s);
@@ -213,7 +214,7 @@ static enum binlog_effect of_event(struct scan *s, struct object event)
 	return change_of(event);
 }
 
-static enum binlog_effect of_database(struct scan *s, bool alters, bool drops)
+static enum binlog_effect of_database(struct binlog_scan *s, bool alters, bool drops)
 {
 	uint8_t space[NAME_SIZE];
 
@@ -223,7 +224,7 @@ static enum binlog_effect of_database(struct scan *s, bool alters, bool drops)
 	return drops && is_ours(s, take_name(s, space)) ? LOGGED_DROP_DATABASE : LOGGED_NOTHING;
 }
 
-static void skip_attributes(struct scan *s)
+static void skip_attributes(struct binlog_scan *s)
 {
 	for (;;) {
 		if (take(s, "ALGORITHM DEFINER SQL")) {
@@ -238,14 +239,14 @@ static void skip_attributes(struct scan *s)
 	}
 }
 
-static enum binlog_effect of_definition(struct scan *s)
+static enum binlog_effect of_definition(struct binlog_scan *s)
 {
 	bool alters = is(s, "ALTER"), drops = is(s, "DROP");
 
 	advance(s);
 	bool replaces = take(s, "OR") && take(s, "REPLACE"), temporary = take(s, "TEMPORARY");
 	skip_attributes(s);
-	struct scan kind = *s;
+	struct binlog_scan kind = *s;
 	advance(s);
 	if (is(&kind, "USER ROLE"))
 		return LOGGED_ACCOUNTS;
@@ -274,7 +275,7 @@ static enum binlog_effect of_definition(struct scan *s)
 									      : of_write(s);
 }
 
-static enum binlog_effect of_savepoint(struct scan *s, enum binlog_effect effect)
+static enum binlog_effect of_savepoint(struct binlog_scan *s, enum binlog_effect effect)
 {
 	uint8_t space[NAME_SIZE];
 	struct slice name = take_name(s, space);
@@ -283,7 +284,7 @@ static enum binlog_effect of_savepoint(struct scan *s, enum binlog_effect effect
 	return effect;
 }
 
-static enum binlog_effect of_xa(struct scan *s)
+static enum binlog_effect of_xa(struct binlog_scan *s)
 {
 	enum binlog_effect effect = is(s, "START")	? LOGGED_XA_START
 				    : is(s, "END")	? LOGGED_XA_END
@@ -295,7 +296,7 @@ static enum binlog_effect of_xa(struct scan *s)
 	return effect;
 }
 
-static enum binlog_effect of_statement(struct scan *s)
+static enum binlog_effect of_statement(struct binlog_scan *s)
 {
 	while (take(s, "SET")) {
 		if (!take(s, "STATEMENT") || !skip_past(s, "FOR"))
@@ -352,7 +353,7 @@ static void remove_comment_versions(struct buf *sql, const struct parse_options 
 enum binlog_effect binlog_statement_effect(const struct binlog_query *q, const char *database,
 					   bool folds_case, struct buf *text)
 {
-	struct scan s = {
+	struct binlog_scan s = {
 		q, database, folds_case, text, my_lexer_of(q->sql, &q->syntax), .end = q->sql.n};
 
 	buf_trim(text, BINLOG_KEEP_BYTES);
