@@ -9,34 +9,34 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The lock must be held. true: this thread runs the errand, without the lock, and ends it with
- * errand_over. false: another thread did; *ret_code is its failure, or 0. */
-static bool errand_take(struct volume *v, struct volume_errand *errand, int *ret_code,
-			struct err *e)
+/* The lock must be held. true: this thread makes the call, without the lock, and ends it with
+ * shared_call_end. false: another thread did; *ret_code is its failure, or 0. */
+static bool shared_call_begin(struct volume *v, struct volume_shared_call *call, int *ret_code,
+			      struct err *e)
 {
-	uint64_t ended = errand->ended;
+	uint64_t ended = call->ended;
 
-	if (!errand->running) {
-		errand->running = true;
+	if (!call->running) {
+		call->running = true;
 		return true;
 	}
-	while (errand->ended == ended)
+	while (call->ended == ended)
 		pthread_cond_wait(&v->changed, &v->lock);
-	*ret_code = errand->why.code;
-	if (errand->why.code && e)
-		*e = errand->why;
+	*ret_code = call->why.code;
+	if (call->why.code && e)
+		*e = call->why;
 	return false;
 }
 
 /* The lock must be held. `why` is only read if the code is not 0. */
-static void errand_over(struct volume *v, struct volume_errand *errand, int code,
-			const struct err *why)
+static void shared_call_end(struct volume *v, struct volume_shared_call *call, int code,
+			    const struct err *why)
 {
-	errand->running = false;
-	errand->ended++;
-	errand->why.code = 0;
+	call->running = false;
+	call->ended++;
+	call->why.code = 0;
 	if (code)
-		errand->why = *why;
+		call->why = *why;
 	pthread_cond_broadcast(&v->changed);
 }
 
@@ -163,7 +163,7 @@ static int run_joining(struct volume *v, struct err *e)
 		v->confirmed_ms = s.confirmed_ms;
 		v->read_only = s.read_only;
 	}
-	errand_over(v, &v->joining, rc, &why);
+	shared_call_end(v, &v->joining, rc, &why);
 	return rc;
 }
 
@@ -177,7 +177,7 @@ static int get_session(struct volume *v, bool writes, uint64_t *ret_session, str
 	bool ask = writes && v->read_only.code;
 	while (rc == 0 && (ask || !v->session || v->doubted ||
 			   clock_boot_ms() - v->confirmed_ms > FS_SILENCE_MS)) {
-		if (errand_take(v, &v->joining, &rc, e))
+		if (shared_call_begin(v, &v->joining, &rc, e))
 			rc = run_joining(v, e);
 		ask = false;
 	}
@@ -287,7 +287,7 @@ static void numbers_over(void *ctx, int status, const struct fs_reply *replies, 
 		v->ahead = replies[0].number;
 		v->ahead_end = v->ahead + FS_NUMBERS;
 	}
-	errand_over(v, &v->numbering, status, &e);
+	shared_call_end(v, &v->numbering, status, &e);
 	pthread_mutex_unlock(&v->lock);
 }
 
@@ -302,7 +302,7 @@ static void ask_numbers(struct volume *v)
 	int rc = volume_start(v, &op, 1, 0, numbers_over, v, &e);
 	pthread_mutex_lock(&v->lock);
 	if (rc)
-		errand_over(v, &v->numbering, rc, &e);
+		shared_call_end(v, &v->numbering, rc, &e);
 }
 
 int volume_inode(struct volume *v, uint64_t *ret_ino, struct err *e)

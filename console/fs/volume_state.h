@@ -38,8 +38,8 @@ struct volume_requests {
 	struct volume_request *first, *last;
 };
 
-/* What several threads need and one of them asks for. */
-struct volume_errand {
+/* A request that one thread makes for all threads that need its result. */
+struct volume_shared_call {
 	bool running;
 	uint64_t ended; /* how often; with `why` of the last one, code 0 if it went well */
 	struct err why;
@@ -73,11 +73,11 @@ struct volume {
 	uint64_t confirmed_ms; /* clock_boot_ms() when its last successful heartbeat was sent */
 	struct err read_only;  /* why the user got a reader's session; code 0: it can write */
 	bool replaced;	       /* the namespace now holds another file system */
-	struct volume_errand joining;
+	struct volume_shared_call joining;
 	uint64_t ino, ino_end;	   /* unused inode numbers */
 	uint64_t ahead, ahead_end; /* those after them */
 	uint64_t numbering_for;	   /* the session that is asking for more */
-	struct volume_errand numbering;
+	struct volume_shared_call numbering;
 };
 
 /* volume.c */

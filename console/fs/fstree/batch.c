@@ -17,8 +17,8 @@ struct op_group {
 };
 
 /* One request. */
-struct fstree_sheet {
-	struct fstree_letter letter;
+struct fstree_request {
+	struct fstree_event event;
 	struct fstree_batch *batch;
 	struct buf ops;
 	unsigned n, groups_n, pieces;
@@ -32,8 +32,8 @@ void fstree_batch_init(struct fstree_batch *b, struct fstree_run *r)
 	*b = (struct fstree_batch){.run = r};
 }
 
-/* Tells all who have added something, and frees the sheet. */
-static void finish(struct fstree_sheet *s, struct fstree_run *r)
+/* Calls each group's callback, and frees the request. */
+static void finish(struct fstree_request *s, struct fstree_run *r)
 {
 	unsigned at = 0;
 
@@ -53,14 +53,14 @@ void fstree_batch_done(struct fstree_batch *b)
 	b->open = NULL;
 }
 
-static bool is_worth_it(const struct fstree_sheet *s)
+static bool is_worth_it(const struct fstree_request *s)
 {
 	return s->n >= OPS_WORTH || s->ops.len >= BYTES_WORTH;
 }
 
-static void arrived(struct fstree_letter *letter, struct fstree_run *r)
+static void arrived(struct fstree_event *event, struct fstree_run *r)
 {
-	struct fstree_sheet *s = (struct fstree_sheet *)letter;
+	struct fstree_request *s = (struct fstree_request *)event;
 
 	for (unsigned i = 0; r && s->why.code == 0 && i < s->n; i++) {
 		if (s->errors[i] == ESTALE)
@@ -82,19 +82,19 @@ static void arrived(struct fstree_letter *letter, struct fstree_run *r)
 static void on_answer(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		      const struct err *why)
 {
-	struct fstree_sheet *s = ctx;
+	struct fstree_request *s = ctx;
 
 	if (status)
 		s->why = *why;
 	for (size_t i = 0; i < n; i++)
 		s->errors[i] = replies[i].error;
-	fstree_post(&s->letter);
+	fstree_post(&s->event);
 }
 
 static void send(struct fstree_batch *b)
 {
 	struct fstree_run *r = b->run;
-	struct fstree_sheet *s = b->open;
+	struct fstree_request *s = b->open;
 	struct volume_encoded ops = {
 		.ops = buf_slice(&s->ops),
 		.n = s->n,
@@ -104,9 +104,9 @@ static void send(struct fstree_batch *b)
 
 	b->open = NULL;
 	b->under_way = true;
-	fstree_expect(r, &s->letter, arrived);
+	fstree_expect(r, &s->event, arrived);
 	if (volume_start_encoded(r->t->volume, &ops, 0, on_answer, s, &s->why))
-		fstree_post(&s->letter);
+		fstree_post(&s->event);
 }
 
 void fstree_batch_push(struct fstree_batch *b)
@@ -123,9 +123,9 @@ static void make_room(struct fstree_batch *b)
 	fstree_batch_push(b);
 }
 
-static struct fstree_sheet *sheet_new(struct fstree_batch *b)
+static struct fstree_request *request_new(struct fstree_batch *b)
 {
-	struct fstree_sheet *s = calloc(1, sizeof *s);
+	struct fstree_request *s = calloc(1, sizeof *s);
 
 	if (!s)
 		return NULL;
@@ -135,7 +135,7 @@ static struct fstree_sheet *sheet_new(struct fstree_batch *b)
 }
 
 /* false: there is not enough room behind those that are there already. */
-static bool encode(struct fstree_sheet *s, struct fs_op *ops, unsigned n)
+static bool encode(struct fstree_request *s, struct fs_op *ops, unsigned n)
 {
 	size_t before = s->ops.len;
 
@@ -150,17 +150,17 @@ static bool encode(struct fstree_sheet *s, struct fs_op *ops, unsigned n)
 	return false;
 }
 
-/* The open sheet with these operations in it, or NULL. */
-static struct fstree_sheet *put_ops(struct fstree_batch *b, struct fs_op *ops, unsigned n,
-				    unsigned pieces, bool *ret_too_large)
+/* The open request with these operations in it, or NULL. */
+static struct fstree_request *put_ops(struct fstree_batch *b, struct fs_op *ops, unsigned n,
+				      unsigned pieces, bool *ret_too_large)
 {
 	*ret_too_large = false;
 	while (fstree_ok(b->run)) {
-		if (!b->open && !(b->open = sheet_new(b))) {
+		if (!b->open && !(b->open = request_new(b))) {
 			fstree_no_memory(b->run, "no memory for a request on files");
 			return NULL;
 		}
-		struct fstree_sheet *s = b->open;
+		struct fstree_request *s = b->open;
 		if (s->n + n <= FS_OPS_MAX && s->pieces + pieces <= PIECES_MAX && encode(s, ops, n))
 			return s;
 		*ret_too_large = s->n == 0;
@@ -177,7 +177,7 @@ void fstree_change(struct fstree_batch *b, struct fs_op *ops, unsigned n, unsign
 	bool too_large;
 
 	fstree_receive(b->run, false);
-	struct fstree_sheet *s = put_ops(b, ops, n, pieces, &too_large);
+	struct fstree_request *s = put_ops(b, ops, n, pieces, &too_large);
 	if (!s) {
 		int error = E2BIG;
 		done(b->run, item, too_large ? &error : NULL, too_large);

@@ -15,10 +15,10 @@
  * `run` is NULL if it has ended already: then the item is only to be freed. */
 typedef void fstree_changed(struct fstree_run *run, void *item, const int *errors, unsigned n);
 
-struct fstree_sheet;
+struct fstree_request;
 struct fstree_batch {
 	struct fstree_run *run;
-	struct fstree_sheet *open; /* is being filled */
+	struct fstree_request *open; /* is being filled */
 	bool under_way;
 };
 

@@ -28,7 +28,7 @@ struct get_file {
 };
 
 struct download_part {
-	struct fstree_letter letter;
+	struct fstree_event event;
 	struct get_file *file;
 	struct fs_piece piece;
 	struct slice bytes;
@@ -234,9 +234,9 @@ static void reload(struct download_part *part, const struct fstree_run *r)
 	part->why.code = 0;
 }
 
-static void arrived(struct fstree_letter *letter, struct fstree_run *r)
+static void arrived(struct fstree_event *event, struct fstree_run *r)
 {
-	struct download_part *part = (struct download_part *)letter;
+	struct download_part *part = (struct download_part *)event;
 	struct get_file *f = r ? part->file : NULL;
 
 	if (f) {
@@ -267,7 +267,7 @@ static void on_loaded(void *ctx, int status, struct slice bytes, const struct er
 	part->bytes = bytes;
 	if (status == 0 && !(part->memory = link_keep(&part->bytes)))
 		err_set(&part->why, ERR_NOMEM, "no memory for the contents of files");
-	fstree_post(&part->letter);
+	fstree_post(&part->event);
 }
 
 static void start_part(struct get_file *f, const struct fs_piece *piece)
@@ -287,9 +287,9 @@ static void start_part(struct get_file *f, const struct fs_piece *piece)
 	f->parts++;
 	g->bytes += n;
 	g->parts++;
-	fstree_expect(&g->run, &part->letter, arrived);
+	fstree_expect(&g->run, &part->event, arrived);
 	if (content_start_load(g->run.t->content, piece, 0, n, on_loaded, part, &part->why))
-		fstree_post(&part->letter);
+		fstree_post(&part->event);
 }
 
 static int start_piece(void *ctx, const struct fs_piece *piece, struct slice inside, struct err *e)

@@ -16,7 +16,7 @@ struct get_item {
 };
 
 struct get_request {
-	struct fstree_letter letter;
+	struct fstree_event event;
 	struct get_request *next_ready;
 	unsigned n, weight;
 	struct get_item items[WEIGHT_MAX];
@@ -38,9 +38,9 @@ static void request_free(struct get_request *q, bool with_dirs)
 	free(q);
 }
 
-static void arrived(struct fstree_letter *letter, struct fstree_run *r)
+static void arrived(struct fstree_event *event, struct fstree_run *r)
 {
-	struct get_request *q = (struct get_request *)letter;
+	struct get_request *q = (struct get_request *)event;
 	struct get *g = (struct get *)r;
 
 	if (!g) {
@@ -65,7 +65,7 @@ static void write_item(struct get *g, const struct get_item *item, const struct 
 		get_write(g, item->directory, item->name, item->path, map, attributes);
 }
 
-/* Writes what has been answered. Not in a letter's `arrived`, since it may wait for room. */
+/* Writes what has been answered. Not in an event's `arrived`, since it may wait for room. */
 static void settle(struct get *g)
 {
 	while (g->ready) {
@@ -95,7 +95,7 @@ static void on_answer(void *ctx, int status, const struct fs_reply *replies, siz
 		q->replies[i].data.p = q->body.data + q->body.len;
 		buf_append(&q->body, replies[i].data.p, replies[i].data.n);
 	}
-	fstree_post(&q->letter);
+	fstree_post(&q->event);
 }
 
 static void send(struct get *g)
@@ -106,9 +106,9 @@ static void send(struct get *g)
 		return;
 	g->open = NULL;
 	g->requests++;
-	fstree_expect(&g->run, &q->letter, arrived);
+	fstree_expect(&g->run, &q->event, arrived);
 	if (volume_start(g->run.t->volume, q->ops, 2 * q->n, 0, on_answer, q, &q->why))
-		fstree_post(&q->letter);
+		fstree_post(&q->event);
 }
 
 void get_requests_wait(struct get *g)

@@ -36,7 +36,7 @@ struct upload_part {
 
 /* One chunk, with parts of one file or of several. */
 struct put_parcel {
-	struct fstree_letter letter;
+	struct fstree_event event;
 	uint32_t n; /* bytes */
 	struct fs_piece piece;
 	struct err why;
@@ -228,9 +228,9 @@ static void part_stored(const struct upload_part *part, const struct put_parcel 
 		be_ready(u);
 }
 
-static void arrived(struct fstree_letter *letter, struct fstree_run *r)
+static void arrived(struct fstree_event *event, struct fstree_run *r)
 {
-	struct put_parcel *parcel = (struct put_parcel *)letter;
+	struct put_parcel *parcel = (struct put_parcel *)event;
 	struct put *p = (struct put *)r;
 
 	if (p) {
@@ -253,7 +253,7 @@ static void on_stored(void *ctx, int status, const struct fs_piece *piece, const
 		parcel->why = *why;
 	else
 		parcel->piece = *piece;
-	fstree_post(&parcel->letter);
+	fstree_post(&parcel->event);
 }
 
 static void send(struct put *p, struct put_parcel *parcel, struct blob *bytes)
@@ -263,12 +263,12 @@ static void send(struct put *p, struct put_parcel *parcel, struct blob *bytes)
 	parcel->n = bytes ? bytes->size_bytes : 0;
 	p->parcels++;
 	p->bytes += parcel->n;
-	fstree_expect(r, &parcel->letter, arrived);
+	fstree_expect(r, &parcel->event, arrived);
 	int rc = bytes ? content_start_store(r->t->content, r->session, bytes, on_stored, parcel,
 					     &parcel->why)
 		       : err_set(&parcel->why, ERR_NOMEM, "no memory for the contents of files");
 	if (rc)
-		fstree_post(&parcel->letter);
+		fstree_post(&parcel->event);
 	blob_unref(bytes);
 }
 

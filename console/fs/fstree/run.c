@@ -10,12 +10,12 @@
 
 #define LINGER_MS 1000
 
-/* References: the work's, and one for each letter under way. */
+/* References: the work's, and one for each event under way. */
 struct fstree_inbox {
 	atomic_uint refs;
 	pthread_mutex_t lock;
 	pthread_cond_t came;
-	struct fstree_letter *first, **end;
+	struct fstree_event *first, **end;
 	bool closed;
 };
 
@@ -43,22 +43,22 @@ int fstree_begin(struct fstree_run *r, const struct fstree *t, struct err *e)
 	return 0;
 }
 
-static struct fstree_letter *take_all(struct fstree_inbox *in)
+static struct fstree_event *take_all(struct fstree_inbox *in)
 {
-	struct fstree_letter *list = in->first;
+	struct fstree_event *list = in->first;
 
 	in->first = NULL;
 	in->end = &in->first;
 	return list;
 }
 
-static void hand_over(struct fstree_letter *list, struct fstree_run *r)
+static void hand_over(struct fstree_event *list, struct fstree_run *r)
 {
 	while (list) {
-		struct fstree_letter *letter = list;
-		struct fstree_inbox *in = letter->inbox;
+		struct fstree_event *event = list;
+		struct fstree_inbox *in = event->inbox;
 		list = list->next;
-		letter->arrived(letter, r);
+		event->arrived(event, r);
 		inbox_unref(in);
 	}
 }
@@ -70,7 +70,7 @@ int fstree_end(struct fstree_run *r, struct fstree_count *ret_count, struct err 
 	if (in) {
 		pthread_mutex_lock(&in->lock);
 		in->closed = true;
-		struct fstree_letter *list = take_all(in);
+		struct fstree_event *list = take_all(in);
 		pthread_mutex_unlock(&in->lock);
 		hand_over(list, NULL);
 		inbox_unref(in);
@@ -109,29 +109,29 @@ void fstree_problem(struct fstree_run *r, const char *path, const char *fmt, ...
 	r->t->problem(r->t->ctx, path, text);
 }
 
-void fstree_expect(struct fstree_run *r, struct fstree_letter *letter,
-		   void (*arrived)(struct fstree_letter *letter, struct fstree_run *run))
+void fstree_expect(struct fstree_run *r, struct fstree_event *event,
+		   void (*arrived)(struct fstree_event *event, struct fstree_run *run))
 {
-	letter->next = NULL;
-	letter->inbox = r->inbox;
-	letter->arrived = arrived;
+	event->next = NULL;
+	event->inbox = r->inbox;
+	event->arrived = arrived;
 	atomic_fetch_add(&r->inbox->refs, 1);
 }
 
-void fstree_post(struct fstree_letter *letter)
+void fstree_post(struct fstree_event *event)
 {
-	struct fstree_inbox *in = letter->inbox;
+	struct fstree_inbox *in = event->inbox;
 
 	pthread_mutex_lock(&in->lock);
 	bool closed = in->closed;
 	if (!closed) {
-		*in->end = letter;
-		in->end = &letter->next;
+		*in->end = event;
+		in->end = &event->next;
 		pthread_cond_signal(&in->came);
 	}
 	pthread_mutex_unlock(&in->lock);
 	if (closed)
-		hand_over(letter, NULL);
+		hand_over(event, NULL);
 }
 
 static void tell_progress(struct fstree_run *r)
@@ -151,7 +151,7 @@ static void tell_progress(struct fstree_run *r)
 void fstree_receive(struct fstree_run *r, bool wait)
 {
 	struct fstree_inbox *in = r->inbox;
-	struct fstree_letter *list;
+	struct fstree_event *list;
 
 	tell_progress(r);
 	pthread_mutex_lock(&in->lock);
@@ -171,7 +171,7 @@ void fstree_linger(struct fstree_run *r, const bool *waits)
 
 	for (uint64_t end_ms = clock_mono_ms() + LINGER_MS; *waits && clock_mono_ms() < end_ms;) {
 		pthread_mutex_lock(&in->lock);
-		struct fstree_letter *list = take_all(in);
+		struct fstree_event *list = take_all(in);
 		if (!list)
 			cond_wait_us(&in->came, &in->lock, FSTREE_PROGRESS_MS * 1000);
 		pthread_mutex_unlock(&in->lock);

@@ -1,8 +1,8 @@
 /* What all work on trees of files has in common: what is under way, what went wrong, how far it is.
  *
- * Callbacks of the network post letters; the thread that works takes them in fstree_receive, where
+ * Callbacks of the network post events; the thread that works takes them in fstree_receive, where
  * it also tells the progress. So everything else here needs no locks. Work that has to end early
- * does not wait for letters under way: they are freed when they come.
+ * does not wait for events under way: they are freed when they come.
  */
 #ifndef DROVER_CONSOLE_FS_FSTREE_RUN_H
 #define DROVER_CONSOLE_FS_FSTREE_RUN_H
@@ -12,12 +12,12 @@
 struct fstree_inbox;
 struct fstree_run;
 
-struct fstree_letter {
-	struct fstree_letter *next;
+struct fstree_event {
+	struct fstree_event *next;
 	struct fstree_inbox *inbox;
-	/* Must free the letter, or keep it. `run` is NULL if the work has ended. It only notes what
+	/* Must free the event, or keep it. `run` is NULL if the work has ended. It only notes what
 	 * has come and starts what needs no waiting: it must not call fstree_receive. */
-	void (*arrived)(struct fstree_letter *letter, struct fstree_run *run);
+	void (*arrived)(struct fstree_event *event, struct fstree_run *run);
 };
 
 struct fstree_run {
@@ -44,13 +44,13 @@ void fstree_no_memory(struct fstree_run *r, const char *text); /* fails with ERR
 void fstree_problem(struct fstree_run *r, const char *path, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Before something is started that will post the letter. */
-void fstree_expect(struct fstree_run *r, struct fstree_letter *letter,
-		   void (*arrived)(struct fstree_letter *letter, struct fstree_run *run));
-void fstree_post(struct fstree_letter *letter); /* any thread */
-/* Handles the letters that are there; `wait`: at least one. */
+/* Before something is started that will post the event. */
+void fstree_expect(struct fstree_run *r, struct fstree_event *event,
+		   void (*arrived)(struct fstree_event *event, struct fstree_run *run));
+void fstree_post(struct fstree_event *event); /* any thread */
+/* Handles the events that are there; `wait`: at least one. */
 void fstree_receive(struct fstree_run *r, bool wait);
-/* After the work was stopped: takes letters for a moment longer, while *waits. What was sent is
+/* After the work was stopped: takes events for a moment longer, while *waits. What was sent is
  * mostly done, and should be counted. */
 void fstree_linger(struct fstree_run *r, const bool *waits);
 
