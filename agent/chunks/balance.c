@@ -9,10 +9,10 @@
 
 #define PAGE 500
 #define PAUSE_MIN_MS 500
-#define PAUSE_MAX_MS 60000 /* while chunks that may be moved later are waited for */
-#define REST 20		   /* times as long as it took to read a page without anything to move */
+#define PAUSE_MAX_MS 60000 /* longest pause between passes that move nothing */
+#define REST 20		   /* after a page with nothing to move, sleep this multiple of its time */
 
-/* Nodes that are expected soon, or have not told their space yet, are waited for. */
+/* false while a node is briefly away, or is up but has not reported its disk space. */
 static bool all_have_told(const struct chunk_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->n; i++) {
@@ -33,7 +33,7 @@ static void judge(struct balance *b, const struct heal *h, struct chunk_asker *a
 	b->looked_ms = h->looked_ms;
 	b->loads = h->loads;
 	b->again_ms = 0;
-	/* What has begun goes on until there is nearly no difference. */
+	/* A pass in progress continues, even if the imbalance is now too small to start one. */
 	if (b->going)
 		return;
 	b->uneven = decide_uneven(chunk_nodes_all(nodes), &b->loads);
@@ -42,7 +42,7 @@ static void judge(struct balance *b, const struct heal *h, struct chunk_asker *a
 	b->unsettled = false;
 }
 
-/* Adds what is to be moved of the next chunks. */
+/* Reads the next page of chunks, and adds those that should move to the batch. */
 static int plan(struct balance *b, const struct heal *h, struct chunk_asker *a,
 		const struct fs_info *info, struct chunk_nodes *nodes, uint64_t bytes_per_s,
 		struct chunk_copy_batch *batch, struct err *e)
@@ -91,7 +91,7 @@ static int move_some(struct balance *b, const struct heal *h, struct chunk_asker
 	return rc;
 }
 
-/* All chunks were gone through. */
+/* Ends a pass, and schedules another scan if chunks were moved or may still have to be. */
 static void end(struct balance *b, const struct heal *h)
 {
 	if (b->moved > 0)

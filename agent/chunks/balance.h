@@ -18,14 +18,14 @@
 
 struct balance {
 	/* Private: */
-	uint64_t looked_ms; /* heal's look that was judged */
+	uint64_t looked_ms; /* heal.looked_ms of the last scan that was evaluated */
 	bool going;
 	bool uneven; /* else only chunks with copies in one zone are moved */
 	struct decide_loads loads;
 	uint64_t session, number; /* the chunks up to this one are done */
 	uint64_t moved;
 	bool unsettled; /* some chunks still had a copy too many, and may be moved later */
-	uint64_t again_ms, pause_ms; /* when heal.h is to look again; 0: it need not */
+	uint64_t again_ms, pause_ms; /* when to request the next scan (0: never); the backoff */
 };
 
 /* Does about a second's work, if there is any; call it after heal_step, when that has nothing to

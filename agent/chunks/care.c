@@ -15,8 +15,8 @@
 
 #define DOUBTS_MAX 256
 #define VOLUMES_MAX 4096
-#define LOOKS 6 /* comparisons are so much rarer than collections */
-#define REST 20 /* times as long as a comparison took, before an early one */
+#define LOOKS 6 /* comparisons run every LOOKS * files_away_s, collections every files_away_s */
+#define REST 20 /* an early comparison waits this multiple of the last one's duration */
 #define TRASH_MS 60000
 #define AGAIN_MS 1000 /* after a failure */
 
@@ -71,7 +71,7 @@ void chunk_care_compare(struct chunk_care *c)
 	atomic_store(&c->compare_wanted, true);
 }
 
-/* Brings a duty forward to `when_ms`, or to the end of the rest after the last comparison. */
+/* Makes a task due by `when_ms`, but does not move it into the pause after the last comparison. */
 static void hasten(const struct chunk_care *c, uint64_t *due_ms, uint64_t when_ms)
 {
 	if (when_ms < c->rested_ms)
@@ -113,7 +113,7 @@ static int resolve_doubts(struct chunk_care *c, struct err *e)
 		if (rc < 0)
 			chunk_care_doubt(c, &ids[i]);
 	}
-	/* The comparison counts them all, and drops those that others have replaced. */
+	/* A comparison counts the damaged copies, and drops those that have been replaced. */
 	if (c->tidy.bad > 0) {
 		c->recount_ms = AGAIN_MS;
 		hasten(c, &c->compare_ms, 0);
@@ -123,7 +123,7 @@ static int resolve_doubts(struct chunk_care *c, struct err *e)
 
 /* --- collection --- */
 
-/* Has no namespace had this volume for long enough? */
+/* Whether the volume has belonged to no namespace for long enough that its chunks may go. */
 static bool is_forgotten(struct chunk_care *c, uint64_t volume, uint64_t now_ms)
 {
 	size_t i = 0, at = 0;
@@ -280,7 +280,7 @@ static void doubt_waiting(void *ctx, const struct chunk_id *id)
 		usleep(AGAIN_MS * 1000);
 }
 
-/* Reads one part, doubts the damaged copies, and advances *part unless it has to be read again. */
+/* Checks one part and queues its damaged copies. Advances *part unless it must be read again. */
 static int scrub(struct chunk_care *c, unsigned *part, struct err *e)
 {
 	int rc = tidy_scrub(c->directory, *part, c->service->conf->files_heal_bytes, doubt_waiting,
@@ -305,7 +305,7 @@ static void *run_scrub(void *arg)
 
 	thread_priority_lower();
 	chunk_dir_next_part(c->directory, &part, NULL);
-	/* Not while everything starts; but agents that are often started again check too. */
+	/* Wait only briefly before the first part, so that frequent restarts do not starve it. */
 	for (sleep(c->service->conf->files_away_s);; sleep((unsigned)part_s)) {
 		if (scrub(c, &part, &e) < 0)
 			log_warn("files", "cannot check all chunks on this node: %s", e.text);

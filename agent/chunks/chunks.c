@@ -105,7 +105,7 @@ static int put(struct chunks *c, const struct chunk_request *r, struct err *e)
 	return rc;
 }
 
-/* Gets a whole chunk from another node. What came is checked like that of any client. */
+/* Copies a whole chunk from another node, and verifies it like a client's CHUNK_PUT. */
 static int fetch(struct chunks *c, const struct chunk_request *r, struct buf *answer, struct err *e)
 {
 	const struct chunk_request ask = {.verb = CHUNK_GET, .id = r->id, .length = r->length};

@@ -94,7 +94,7 @@ static void task_done(void *ctx, int status, struct slice body)
 	latch_done(m->all);
 }
 
-/* false: it will not be called back. */
+/* Returns false if the request could not be sent; task_done() is not called then. */
 static bool start_task(struct chunk_cluster *c, struct chunk_task *t, struct chunk_member_call *m)
 {
 	struct rpc_conn *conn = client_conn(c->client, t->node);

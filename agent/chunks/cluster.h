@@ -18,7 +18,7 @@ struct service;
 /* It exists until the process ends. */
 int chunk_cluster_new(struct chunk_cluster **ret_cluster, struct service *service, struct err *e);
 
-/* For other requests. It knows the current members. */
+/* Returns the underlying client, after updating its list of members. */
 struct client *chunk_cluster_client(struct chunk_cluster *c);
 
 /* Sends a request to a node and appends its answer. ERR_NOT_FOUND may also mean that this node is

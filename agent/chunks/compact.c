@@ -11,7 +11,7 @@
 
 #define FULL_PASS_MS 86400000
 #define RETRY_PASSES 10 /* intervals to wait after a failure, if nothing changes */
-#define SEARCH_REST 9	/* times as long as searching took */
+#define SEARCH_REST 9	/* after a search, sleep this multiple of its duration */
 #define READ_MS 5000	/* for one new chunk, since the thread has other duties */
 #define REST_MAX_US 10000000
 #define FREE_BYTES_MIN (16u * CHUNK_BYTES_MAX)
@@ -230,7 +230,7 @@ static int rewrite(struct compact *c, const struct compact_context *x, const str
 
 /* --- passes --- */
 
-/* A file that has not changed since then is idle. */
+/* Returns the cutoff time: files that have not changed since then count as idle. */
 static int64_t idle_since_ns(const struct compact_context *x)
 {
 	return ((int64_t)clock_wall_us() - x->conf->files_compact_s * INT64_C(1000000)) * 1000;

@@ -22,8 +22,8 @@
 /* All zero at first. */
 struct compact {
 	struct fs_info seen;	       /* to notice changes */
-	uint64_t changed_ms, began_ms; /* the last change; the last pass */
-	uint64_t retry_ms, full_ms;    /* when a pass is due without changes; one over all files */
+	uint64_t changed_ms, began_ms; /* when the last change was seen; when the last pass began */
+	uint64_t retry_ms, full_ms;    /* when a failed pass is retried; when a full pass is due */
 	int64_t since_ns;	       /* files not changed since then need no work */
 	/* The current pass: */
 	uint64_t ino, offset; /* where it continues; ino 0: there is none */

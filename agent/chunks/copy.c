@@ -33,7 +33,7 @@ int copy_record(const char *namespace, struct chunk_asker *a, struct buf *copies
 	return rc;
 }
 
-/* The source's copy may be damaged: it looks, and reports that itself. */
+/* Asks the source node to verify its copy. If that is damaged, the node reports it itself. */
 static void doubt_source(struct chunk_asker *a, const struct chunk_task *failed)
 {
 	struct chunk_task t = *failed;

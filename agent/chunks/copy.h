@@ -17,16 +17,16 @@ struct chunk_copy_batch {
 	bool moves;
 };
 
-/* Is there place for another one at this speed? */
+/* Whether the batch can take another task: it is limited to about a second at this rate. */
 bool copy_has_place(const struct chunk_copy_batch *b, uint64_t bytes_per_s);
 void copy_add(struct chunk_copy_batch *b, uint64_t volume, const struct fs_chunk *c, uint32_t from,
 	      uint32_t to);
-/* Does them all, and takes as long as that speed allows. *ret_done: how many succeeded. An error is
- * the record's. */
+/* Runs the tasks and records the new copies, sleeping to keep to the rate. *ret_done: how many
+ * tasks succeeded. Only a failure to update the metadata is returned as an error. */
 int copy_do(const char *namespace, struct chunk_copy_batch *b, struct chunk_asker *a,
 	    uint64_t bytes_per_s, size_t *ret_done, struct err *e);
 
-/* Tells the metadata about copies: encoded fs_copy, which are cleared. */
+/* Records `copies` (encoded fs_copy) in the metadata, and clears the buffer. */
 int copy_record(const char *namespace, struct chunk_asker *a, struct buf *copies, uint32_t flags,
 		struct err *e);
 

@@ -5,7 +5,7 @@
 #define GIB (UINT64_C(1) << 30)
 /* Room that a node must have beyond the chunk, since others write to it too. */
 #define ROOM_BYTES (16u * CHUNK_BYTES_MAX)
-/* Moving begins when a node has so much less than another, and ends when it has nearly as much. */
+/* Rebalancing starts below the first ratio of two nodes' fullness, and stops at the second. */
 #define UNEVEN 0.75
 #define EVEN 0.9
 #define UNEVEN_BYTES (4u * CHUNK_BYTES_MAX)
@@ -49,7 +49,7 @@ static enum fs_copy_state copy_on(const struct fs_chunk *c, uint32_t node)
 	return FS_COPY_NONE;
 }
 
-/* Has another node in the zone of `node`, other than `except`, a copy that counts? */
+/* Whether a node in `node`'s zone, other than it and `except`, has a good copy and is not lost. */
 static bool zone_has_copy(const struct fs_chunk *c, struct decide_nodes nodes,
 			  const struct decide_node *node, const struct decide_node *except)
 {
@@ -68,7 +68,8 @@ static bool takes(const struct fs_chunk *c, const struct decide_node *node, enum
 	       node->free_bytes >= c->length + ROOM_BYTES;
 }
 
-/* 0: none. new_zone: only among the nodes whose zone has no copy. */
+/* Picks a node at random, weighted by free space, among those whose copy is in state `has`; 0:
+ * none. With `new_zone`, only zones without a copy qualify. */
 static uint32_t choose_target(const struct fs_chunk *c, struct decide_nodes nodes,
 			      enum fs_copy_state has, bool new_zone, uint64_t random)
 {
@@ -110,7 +111,7 @@ bool decide_heal(const struct fs_chunk *c, unsigned copies, struct decide_nodes 
 
 	if (c->gone || decide_good(c, nodes) >= copies)
 		return false;
-	/* The metadata have no room for another node's copy. */
+	/* The metadata can list at most FS_COPIES_MAX nodes for a chunk. */
 	if (c->nodes_n < FS_COPIES_MAX)
 		to = choose_target(c, nodes, FS_COPY_NONE, true, random);
 	if (to == 0 && c->nodes_n < FS_COPIES_MAX)
@@ -145,7 +146,7 @@ unsigned decide_extra(const struct fs_chunk *c, unsigned copies, uint32_t node,
 		uint32_t other = c->copies[i].node;
 		uint64_t its = rank(c, other);
 		bool lower = its < own || (its == own && other < node);
-		/* A damaged copy gives way to any good ones, since none of them relies on it. */
+		/* For a damaged copy rank does not matter, since no other node counts on it. */
 		if (other != node && c->copies[i].state == FS_COPY_GOOD &&
 		    (lower || copy_on(c, node) == FS_COPY_BAD))
 			ret_others[n++] = other;
@@ -186,7 +187,7 @@ static double bytes_on(const struct decide_loads *l, uint32_t node)
 	return 0;
 }
 
-/* The part of its room that a node would use if it had `more` bytes. */
+/* The fraction of the node's capacity that this file system would use with `more` bytes added. */
 static double fullness(const struct decide_loads *l, const struct decide_node *node, double more)
 {
 	return (bytes_on(l, node->id) + more) / (double)node->room_bytes;
@@ -273,7 +274,7 @@ bool decide_move(const struct fs_chunk *c, unsigned copies, struct decide_nodes 
 {
 	double length = c->length;
 
-	/* The old copy remains in the metadata for a while. */
+	/* A move needs a free entry in the metadata, where the old copy stays for a while. */
 	if (c->gone || c->nodes_n != copies || copies == FS_COPIES_MAX ||
 	    decide_good(c, nodes) != copies)
 		return false;

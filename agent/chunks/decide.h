@@ -33,7 +33,7 @@ struct decide_node {
 	uint32_t id;
 	enum decide_state state;
 	uint64_t free_bytes;
-	uint64_t room_bytes; /* what its chunks have, and could have in addition */
+	uint64_t room_bytes; /* capacity: free space plus the space of its chunks and trash */
 	uint32_t zone;	     /* member_zone_number(); 0: none, which is like a zone of its own */
 };
 
@@ -43,7 +43,7 @@ struct decide_nodes {
 	size_t n;
 };
 
-/* How many copies count. */
+/* Counts the good copies on nodes that are not lost. */
 unsigned decide_good(const struct fs_chunk *c, struct decide_nodes nodes);
 
 /* Which node is to get a copy, and from which. More free space makes a node more likely. false: the
@@ -52,8 +52,8 @@ unsigned decide_good(const struct fs_chunk *c, struct decide_nodes nodes);
 bool decide_heal(const struct fs_chunk *c, unsigned copies, struct decide_nodes nodes,
 		 uint64_t random, uint32_t *ret_from, uint32_t *ret_to);
 
-/* The copies of lower rank than `node`'s, of which `copies` must prove good before it may drop its
- * own. Returns their number; 0: the copy stays. */
+/* Lists the other nodes whose good copies can replace that of `node`, which may drop its own once
+ * `copies` of them are verified. Returns their number; 0: the copy must stay. */
 unsigned decide_extra(const struct fs_chunk *c, unsigned copies, uint32_t node,
 		      uint32_t *ret_others);
 
@@ -72,9 +72,8 @@ void decide_loads_add(struct decide_loads *l, const struct fs_chunk *c);
 bool decide_uneven(struct decide_nodes nodes, const struct decide_loads *l);
 /* Do two good copies share a zone, while a node that is up is in a zone without one? */
 bool decide_crowded(const struct fs_chunk *c, struct decide_nodes nodes);
-/* Whether a copy is to be moved, from the fullest node that has one to the emptiest that can take
- * one. If so, the loads are those after the move. A chunk with other copies than the wanted ones,
- * all good, is left alone. */
+/* Whether to move a copy from the fullest node that has one to the emptiest that can take one. If
+ * so, the loads are updated. Only chunks with exactly `copies` copies, all good, are moved. */
 bool decide_move(const struct fs_chunk *c, unsigned copies, struct decide_nodes nodes,
 		 struct decide_loads *l, uint32_t *ret_from, uint32_t *ret_to);
 
@@ -91,7 +90,7 @@ void decide_urgent_add(struct decide_urgent *u, const struct fs_chunk *c, unsign
 /* Sorts them, the fewest copies first, and leaves at most DECIDE_URGENT_MAX. */
 void decide_urgent_sort(struct decide_urgent *u);
 
-/* Space that chunks leave free on a disk of this size, if no setting says it. */
+/* The default of files_reserve_mb, in bytes: the space that chunks leave free on such a disk. */
 uint64_t decide_reserve(uint64_t disk_bytes);
 
 #endif

@@ -127,7 +127,7 @@ bool chunk_place_clear(const struct chunk_dir *f, const struct chunk_place *at)
 	return why.sys_errno == EISDIR && d->rename(d->ctx, at->final, aside, NULL) == 0;
 }
 
-/* Is there a file for this chunk, and is it good? ERR_EXISTS: other bytes have its id. */
+/* Checks for an existing file of this chunk. ERR_EXISTS: an intact one has different contents. */
 static int find_same(struct chunk_dir *f, const struct chunk_place *at,
 		     const struct chunk_head *head, bool *ret_there, bool *ret_good, struct err *e)
 {
@@ -172,7 +172,7 @@ static int write_new(struct chunk_dir *f, const struct chunk_place *at,
 	char dir[CHUNK_PATH_ROOM];
 	int rc = chunk_file_write(d, at->new, head, bytes, e);
 
-	/* Left by a failure, and then not acknowledged. */
+	/* An earlier write failed and left its file, which was never acknowledged. */
 	if (rc == ERR_EXISTS) {
 		rc = d->unlink(d->ctx, at->new, e);
 		if (rc == 0)

@@ -85,11 +85,11 @@ int chunk_dir_volumes(struct chunk_dir *f, uint64_t *ret_volumes, size_t max, si
  * unreadable. */
 int chunk_dir_list(struct chunk_dir *f, uint64_t volume, unsigned part, struct chunk_id **ret_ids,
 		   size_t *ret_n, struct err *e);
-/* Adds a part to what chunk_dir_space tells, and with part 0 the trash. Once for each part,
- * after the start. */
+/* Adds one part's chunks, and with part 0 the trash, to the totals of chunk_dir_space(). Call it
+ * once for each part after opening. */
 int chunk_dir_count(struct chunk_dir *f, unsigned part, struct err *e);
-/* Is there a file for this chunk, in its place or in the trash? An error is no answer;
- * ERR_CORRUPT: the file cannot be opened. */
+/* Checks whether the chunk's file exists, restoring it from the trash if it is there. After an
+ * error *ret_has is not set. ERR_CORRUPT: the file cannot be opened. */
 int chunk_dir_has(struct chunk_dir *f, const struct chunk_id *id, bool *ret_has, struct err *e);
 /* Reads and checks a copy that is there. ERR_CORRUPT, ERR_NOT_FOUND. *ret_length: of the chunk. */
 int chunk_dir_check(struct chunk_dir *f, const struct chunk_id *id, uint32_t *ret_length,
@@ -106,7 +106,7 @@ int chunk_dir_purge(struct chunk_dir *f, uint64_t volume, struct err *e);
  * *ret_more: it has not finished. */
 int chunk_dir_empty_trash(struct chunk_dir *f, uint64_t now_ms, bool *ret_more, struct err *e);
 
-/* Parts are checked one after the other, over restarts. */
+/* Read and save the scrub's position, so that it continues with the next part after a restart. */
 int chunk_dir_next_part(struct chunk_dir *f, unsigned *ret_part, struct err *e);
 int chunk_dir_checked(struct chunk_dir *f, unsigned part, struct err *e);
 

@@ -17,12 +17,12 @@ struct chunk_dir {
 	uint64_t reserve_bytes;
 	pthread_mutex_t lock;
 	pthread_cond_t released;
-	struct chunk_id held[CHUNK_WRITERS_MAX]; /* that somebody writes; volume 0: a free row */
+	struct chunk_id held[CHUNK_WRITERS_MAX]; /* being written; volume 0: a free slot */
 	struct chunk_usage *usage;		 /* guarded by `lock` too */
 	size_t usage_n;
 	atomic_uint_fast64_t promised_bytes; /* of chunks that are being written */
-	/* Chunks in parts that are not counted yet are in no number: chunk_dir_count. Whoever
-	 * adds or removes one holds the lock for reading. */
+	/* The totals include only the parts that chunk_dir_count() has counted. A thread that adds
+	 * or removes a chunk holds this lock for reading. */
 	pthread_rwlock_t counting;
 	bool counted[CHUNK_DIR_PARTS];
 	atomic_uint_fast64_t chunks, chunk_bytes, trash_bytes;
@@ -51,7 +51,7 @@ bool chunk_place_clear(const struct chunk_dir *f, const struct chunk_place *at);
 
 /* "<session>-<number>", or in new/ and trash/ "<volume>-<session>-<number>". */
 bool chunk_name_parse(const char *name, struct chunk_id *ret_id);
-/* The chunk is there, or not any more. The caller holds `counting` for reading. */
+/* Update the totals for an added or removed chunk. The caller holds `counting` for reading. */
 void chunk_count_add(struct chunk_dir *f, const struct chunk_id *id, uint64_t file_bytes);
 void chunk_count_drop(struct chunk_dir *f, const struct chunk_id *id, uint64_t file_bytes);
 
@@ -69,9 +69,9 @@ struct chunk_names {
 int chunk_names_read(const struct chunk_dir *f, const char *dir, size_t max,
 		     struct chunk_names *ret_names, struct err *e);
 
-/* At the start: which hours there are. */
+/* Finds the first and last hour of the trash, when the directory is opened. */
 int chunk_trash_open(struct chunk_dir *f, struct err *e);
-/* Later: how much is in them. */
+/* Adds the sizes of the files in the trash to the totals. */
 int chunk_trash_weigh(struct chunk_dir *f, struct err *e);
 /* Brings a chunk back. ERR_NOT_FOUND: it is not in the trash. */
 int chunk_trash_take_back(struct chunk_dir *f, const struct chunk_id *id, struct err *e);

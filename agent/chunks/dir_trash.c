@@ -91,7 +91,7 @@ int chunk_trash_weigh(struct chunk_dir *f, struct err *e)
 	return rc;
 }
 
-/* What comes back before it was weighed is not in the sum. */
+/* The total stops at 0, because a chunk may leave the trash before it was counted. */
 static void count_out(struct chunk_dir *f, uint64_t volume, uint64_t bytes)
 {
 	uint_fast64_t all = atomic_load(&f->trash_bytes);
@@ -261,7 +261,7 @@ int chunk_dir_empty_trash(struct chunk_dir *f, uint64_t now_ms, bool *ret_more, 
 	int rc = 0;
 
 	count_hours(f, now_ms);
-	/* What came at the end of an hour stays as long as what came at its beginning. */
+	/* Wait one more hour, so that chunks removed at the end of an hour also stay a full day. */
 	while (f->first_hour + CHUNK_TRASH_HOURS < f->hour && !left && rc == 0) {
 		rc = empty_hour(f, f->first_hour, &left, e);
 		if (rc == 0 && !left)

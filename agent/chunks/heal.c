@@ -6,14 +6,14 @@
 #include <stdlib.h>
 
 #define PAGE 2000
-#define LOOK_MS 3600000 /* even if nothing seems to be missing */
-#define REST 20		/* times as long as looking took */
+#define LOOK_MS 3600000 /* longest interval between scans */
+#define REST 20		/* after a scan, pause for this multiple of its duration */
 #define REST_MIN_MS 500
-#define REST_MAX_MS 60000 /* while nothing can be done */
+#define REST_MAX_MS 60000 /* longest backoff between scans that lead to no new copy */
 
 /* --- looking --- */
 
-/* Copies on nodes that are no members any more, when they are not needed. */
+/* Appends to `forget` the removal of each copy on a node that is no longer a member. */
 static void note_former(const struct fs_chunk *c, struct decide_nodes nodes, struct buf *forget)
 {
 	for (uint32_t i = 0; i < c->nodes_n; i++) {
@@ -108,7 +108,7 @@ static void plan(struct heal *h, const struct fs_info *info, struct chunk_nodes 
 {
 	struct chunk_nodes targets = *nodes;
 
-	/* The only node of a zone may keep failing, and any copy is better than none. */
+	/* Ignore zones after a failure, since a zone's only node may keep failing. */
 	for (size_t i = 0; i < targets.n && h->failed; i++)
 		targets.list[i].zone = 0;
 	while (h->next < h->urgent->n && copy_has_place(batch, bytes_per_s)) {

@@ -28,9 +28,9 @@ struct heal {
 	struct decide_urgent *urgent;
 	size_t next;
 	uint64_t looked_ms, rest_ms;
-	uint64_t changes; /* of the nodes, at that time */
-	bool again;	  /* some were not done, or may need more */
-	bool did_some;	  /* since then */
+	uint64_t changes; /* chunk_nodes.changes at the last scan */
+	bool again;	  /* another scan is needed */
+	bool did_some;	  /* copies were made or moved since the last scan */
 	bool failed;	  /* some copy of the last batch was not made */
 	uint64_t idle_ms;
 };
@@ -39,10 +39,10 @@ struct heal {
  * to do at once. */
 int heal_step(struct heal *h, struct chunk_asker *a, const struct fs_info *info,
 	      struct chunk_nodes *nodes, uint64_t bytes_per_s, bool *ret_busy, struct err *e);
-/* Had all chunks enough copies when they were last looked through, except those that are lost, and
- * has nothing changed since? */
+/* Whether the last scan found no chunk that needs and can get another copy, and is still
+ * current. */
 bool heal_is_content(const struct heal *h, const struct chunk_nodes *nodes);
-/* Somebody else has changed copies: they are looked through in the next steps. */
+/* Requests another scan, because the caller has changed copies. */
 void heal_look_again(struct heal *h);
 void heal_done(struct heal *h);
 

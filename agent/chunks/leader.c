@@ -21,16 +21,16 @@
 #define WATCH_MS 100 /* how soon a change of members or leaders is noticed */
 #define ASKS_MAX 16  /* namespaces that may have become file systems, in one round */
 #define RECOUNT_MS 500
-#define RECOUNT_REST 50 /* times as long as the last round's counting took */
+#define RECOUNT_REST 50 /* pause between counts, as a multiple of the last count's duration */
 
 /* A namespace whose group this node leads. */
 struct led {
 	struct namespace_list_row row;
 	bool here;	     /* still led: set in each round */
-	bool is_files;	     /* when it was last asked */
+	bool is_files;	     /* it had a file system at the last FS_INFO */
 	uint64_t asked_ms;   /* 0: never */
-	uint64_t plain_at;   /* its definitions when it was known to be none; else UINT64_MAX */
-	uint64_t files_at;   /* its definitions when it was last known to be one */
+	uint64_t plain_at;   /* defined() when it was found to have no file system; or UINT64_MAX */
+	uint64_t files_at;   /* defined() when it was last found to have a file system */
 	uint64_t counted_at; /* its version() when it was last asked */
 	uint64_t expired_ms;
 	struct fs_info info;
@@ -230,11 +230,11 @@ static bool is_outdated(const struct chunk_leader *l, const struct led *led, uin
 		return false;
 	if (led->is_files)
 		return led->counted_at != version(l, led);
-	/* During a restore it is no file system for a while. */
+	/* During a restore, the namespace temporarily has no file system. */
 	return led->info.volume && led->plain_at != defined(l, led);
 }
 
-/* To make a file system changes the namespace's definitions. */
+/* A namespace without a file system is rarely asked, since creating one changes its schema. */
 static bool is_due(const struct chunk_leader *l, const struct led *led, uint64_t now_ms)
 {
 	uint64_t every_ms = led->plain_at == defined(l, led) ? SELDOM_MS : l->round_ms;
@@ -293,7 +293,7 @@ static int refresh(struct chunk_leader *l, struct led *led, uint64_t *took_us)
 	return 0;
 }
 
-/* `afresh`: file systems are asked even if they are not due. */
+/* Maintains each file system once. `afresh`: reads FS_INFO even where it is not due. */
 static bool go_round(struct chunk_leader *l, bool afresh)
 {
 	uint64_t now_ms = clock_mono_ms(), took_us = 0;

@@ -21,7 +21,7 @@ static uint64_t away_ms(const struct peer_state *peers, uint32_t n, uint32_t id,
 	return uptime_ms;
 }
 
-/* What was known about the node before; else its space is 0. */
+/* Returns the node's previous entry, or a new one with no space. */
 static struct decide_node known(const struct chunk_nodes *nodes, uint32_t id)
 {
 	for (size_t i = 0; i < nodes->n; i++) {
@@ -55,7 +55,7 @@ void chunk_nodes_look(struct chunk_nodes *nodes, struct service *service)
 		node->state = ms == 0 ? DECIDE_UP : ms < limit_ms ? DECIDE_AWAY : DECIDE_LOST;
 		struct preference preference = preferences_of(service->preferences, node->id);
 		node->zone = member_zone_number(preference.zone);
-		/* Any change of who is there and not lost, or of their zones. */
+		/* The hash covers the ids and zones of the members that are not lost. */
 		if (node->state != DECIDE_LOST)
 			lost = (lost * 1000003 + node->id) * 1000003 + node->zone;
 		next.n++;

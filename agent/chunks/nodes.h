@@ -14,14 +14,14 @@ struct chunk_nodes {
 	size_t n;
 	/* Rises when a node is lost, has come back or is in another zone. */
 	uint64_t changes;
-	uint64_t lost; /* a hash of who is lost, to notice it */
+	uint64_t lost; /* a hash of the members that are not lost, to detect changes */
 	uint64_t asked_ms;
 };
 
-/* Who is there, without asking anybody. Former members are not in the list. */
+/* Updates the list of members and their states from local information, without a request. */
 void chunk_nodes_look(struct chunk_nodes *nodes, struct service *service);
-/* Asks those that are up for their free space, unless that was done a moment ago. Who does not
- * answer gets no chunks. */
+/* Asks the nodes that are up for their free space, at most every few seconds. A node that does not
+ * respond counts as full. */
 void chunk_nodes_ask_space(struct chunk_nodes *nodes, struct chunk_cluster *cluster);
 
 static inline struct decide_nodes chunk_nodes_all(const struct chunk_nodes *nodes)

@@ -49,7 +49,7 @@ int chunk_owners_find(struct chunk_owners *o, struct chunk_asker *a, struct err 
 		o->list = calloc(all.n + 1, sizeof *o->list);
 		rc = o->list ? 0 : err_set(e, ERR_NOMEM, "no memory for the file systems");
 	}
-	/* There is always "main". */
+	/* "main" always exists, so an empty list cannot be complete. */
 	o->all = rc == 0 && all.n > 0;
 	for (size_t i = 0; i < all.n && rc == 0; i++) {
 		int one = ask_one(&o->list[o->n], a, all.list[i], FS_SETTINGS, e);

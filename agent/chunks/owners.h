@@ -21,11 +21,11 @@ struct chunk_owner {
 struct chunk_owners {
 	struct chunk_owner *list;
 	size_t n;
-	bool all; /* nobody is missing in the list */
+	bool all; /* every namespace responded, so the list is complete */
 };
 
-/* Asks every namespace. Look at the disk before, not after: what is there by then belongs to a
- * volume that existed by then. */
+/* Asks every namespace for its volume. List the volumes on the disk before this call, or one that
+ * is created in between would seem to have no owner. */
 int chunk_owners_find(struct chunk_owners *o, struct chunk_asker *a, struct err *e);
 /* Reads the settings of the listed owners again, without looking for others. ERR_STALE: one has
  * another volume now. */

@@ -7,8 +7,8 @@
 
 #define VOLUMES_MAX 4096
 #define EVERY_MS 2000
-#define BACKUP_WAIT_MS 30000	   /* of a request, for chunks that are held */
-#define REST 2			   /* times as long as a look took */
+#define BACKUP_WAIT_MS 30000	   /* how long a request waits for chunks that the backup needs */
+#define REST 2			   /* after a check, pause for this multiple of its duration */
 #define EXCESS_BYTES (64ull << 20) /* above the quota, on one node: collect at once */
 
 void reclaim_init(struct reclaim *r)
@@ -42,7 +42,8 @@ int reclaim_request(struct reclaim *r, const struct chunk_request *request, stru
 	return rc;
 }
 
-/* `dropped`: a command asked, so a volume without a namespace is not being restored. */
+/* Moves a volume's unreferenced chunks to the trash. If it has no namespace, that is done only with
+ * `dropped` (an explicit request), since it might otherwise be in the middle of a restore. */
 static int collect(struct tidy *t, uint64_t volume, bool dropped, struct err *e)
 {
 	size_t at = 0;
@@ -78,7 +79,7 @@ static void serve(struct reclaim *r, struct tidy *t)
 
 /* --- without being asked --- */
 
-/* What the namespaces of a volume want together. */
+/* The combined quotas and trash settings of all namespaces that share a volume. */
 struct policy {
 	bool owned, keeps_trash, unlimited;
 	uint64_t allowed_bytes;

@@ -68,7 +68,7 @@ static bool discard(struct tidy *t, const struct chunk_id *id)
 
 /* --- from the disk's side --- */
 
-/* answers: for each chunk, one of each owner. */
+/* Asks one namespace for the state of n chunks, and stores that of chunk i in answers[i * step]. */
 static int ask_owner(struct tidy *t, const char *name, const struct chunk_id *ids, size_t n,
 		     uint8_t *answers, size_t step, struct err *e)
 {
@@ -133,7 +133,7 @@ static int tidy_batch(struct tidy *t, const struct chunk_id *ids, size_t n, stru
 	return rc ? rc : told;
 }
 
-/* Adds the chunks of a part to those that wait, and takes whole batches of them. */
+/* Appends the chunks of one part to `waiting`, and calls tidy_batch() whenever that is full. */
 static int tidy_part(struct tidy *t, uint64_t volume, unsigned part, struct chunk_id *waiting,
 		     size_t *waiting_n, struct err *e)
 {
@@ -185,7 +185,7 @@ int tidy_forgotten(struct tidy *t, uint64_t volume, struct err *e)
 
 /* --- from the metadata's side --- */
 
-/* Have `copies` of the others proven good? */
+/* Whether at least owner->copies of these nodes verify their copies successfully. */
 static bool others_are_good(struct tidy *t, const struct chunk_owner *owner,
 			    const struct fs_chunk *c, const uint32_t *others, unsigned n)
 {
@@ -229,8 +229,8 @@ static bool is_called_bad(const struct fs_chunk *c, uint32_t node)
 	return false;
 }
 
-/* Checks a copy that is not replaced, and that cannot be opened or that the metadata call bad. If
- * it was only moved away, or is readable again, it is needed. */
+/* Rechecks a copy that has no replacement, and is unreadable or recorded as bad. An intact one (the
+ * source of a move, or readable again) is recorded as good, since it is still needed. */
 static int look_again(struct tidy *t, const struct chunk_id *id, const struct fs_chunk *c,
 		      struct tidy_report *news, struct err *e)
 {
@@ -295,7 +295,7 @@ int tidy_owner(struct tidy *t, const struct chunk_owner *owner, struct err *e)
 {
 	struct fs_op op = {.verb = FS_CHUNKS, .to = t->node, .length = BATCH};
 	struct fs_reply reply = {.more = true};
-	struct buf page; /* the asker's own goes with the next question */
+	struct buf page; /* a copy of the reply, which the next request overwrites */
 	int rc = 0;
 
 	buf_init(&page, FS_REQUEST_BYTES_MAX);

@@ -42,8 +42,8 @@ int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, 
 int tidy_scrub(struct chunk_dir *f, unsigned part, uint64_t bytes_per_s,
 	       void (*found)(void *ctx, const struct chunk_id *id), void *ctx, struct err *e);
 
-/* Whether all namespaces let the chunk go. `answers` has one fs_chunk_state of each; at least one.
- */
+/* Combines the fs_chunk_state that each of n namespaces has returned for a chunk: DEAD if all agree
+ * on that, else STRAY if any says so, else KEEP. */
 enum fs_chunk_state tidy_verdict(const uint8_t *answers, size_t n);
 
 #endif
