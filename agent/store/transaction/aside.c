@@ -115,8 +115,8 @@ bool aside_is_doing(const struct namespace *ns, struct store_request *r)
 	return true;
 }
 
-/* For the next try after a void one: locks the tables that the request reads or writes, so that
- * nobody else changes them. */
+/* Before retrying a run that a concurrent write invalidated: locks the tables that the request
+ * reads or writes, so that it cannot happen again. */
 static int lock_tables(struct transaction *t, struct store_request *r, struct err *e)
 {
 	const struct write_set *used = &r->aside->write_set;
@@ -127,7 +127,7 @@ static int lock_tables(struct transaction *t, struct store_request *r, struct er
 				write_set_writes(&used->items[i]) ? WRITE_SET_LOCKS_TABLE
 								  : WRITE_SET_SHARES_TABLE,
 				used->items[i].table);
-	/* Outside of transactions, `t` does not outlast a refusal. */
+	/* Outside of transactions, `t` ends if a lock is unavailable, so it cannot wait for one. */
 	int code = claims_admit(t->ns, r->aside->step ? t : NULL, r, &tables, e);
 	if (!code)
 		code = locks_take(&t->ns->transactions.locks, &tables, &t->owner,
@@ -154,7 +154,7 @@ static int pin(struct aside *a, struct namespace *ns, const struct sql_request *
 			   : err_set(e, ERR_NOT_FOUND, "the namespace has no data yet");
 }
 
-/* The run's input: for a step, what its transaction has written. */
+/* Copies the run's input: the transaction's records so far, and the skipped numbers. */
 static int take_along(struct aside *a, const struct transaction *t, struct err *e)
 {
 	buf_init(&a->records, a->o.entry_bytes_max + TRANSACT_SPARE_BYTES);
@@ -221,7 +221,7 @@ static void begin(struct namespace *ns, struct store_request *r)
 
 	if (find_or_make(ns, r, &t))
 		return;
-	/* The schema may have changed since the try on the writer, which then reports that. */
+	/* If the plan is outdated by now, the request returns to the writer, which reports that. */
 	int code = t->parts ? ERR_LIMIT : planned_check(r->sql, ns->defined, &e);
 	if (!code && a->tries)
 		code = lock_tables(t, r, &e);
@@ -267,7 +267,7 @@ int aside_begin(struct namespace *ns, struct store_request *const *requests, siz
 	return code;
 }
 
-/* Others have changed the state on which the run was based. */
+/* Discards a run that a concurrent write invalidated. After TRIES_MAX, the writer runs it. */
 static void try_again(struct store_request *r)
 {
 	struct aside *a = r->aside;
@@ -319,8 +319,8 @@ static void give_results(struct store_request *r)
 	buf_append(&r->results, a->results.data, a->results.len);
 }
 
-/* Whether others' changes matter to it. A transaction counts as having written a row even if the
- * row had the new value already, since it may have read another one before. */
+/* Whether the run must be checked against concurrent writes. In a transaction, an update that left
+ * a row unchanged counts too, since the transaction may have read another value before. */
 static bool has_written(const struct transaction *t, const struct aside *a)
 {
 	return a->rows > (a->step ? t->rows : 0) ||
@@ -406,7 +406,7 @@ void aside_take(struct namespace *ns, struct store_request *r, struct transactio
 	if (!t) {
 		try_again(r);
 	} else if (takes_effect(t, r)) {
-		if (t->records.len == 0) /* else the last entry had no space for it */
+		if (t->records.len == 0) /* otherwise an earlier attempt to commit took them */
 			take_records(t, r->aside);
 		*ret = t;
 	}

@@ -22,21 +22,20 @@ struct claim {
 	struct rd params;
 	struct write_set *set;
 	enum isolation level;
-	bool locking;	   /* a locking read */
+	bool locking;	   /* its reads lock rows (SQL_LOCK, or SQL_LOCK_NESTED in a write) */
 	bool protects;	   /* it locks what it reads, and the absence of other rows */
 	bool missed;	   /* uncommitted rows might match one of its finders */
 	bool guarded;	   /* it runs aside, and has guards for all of them */
 	bool finds_causes; /* it locks the rows that make it fail or skip a row */
 	struct duplicates duplicates;
-	uint64_t targets_n; /* lock_targets(); UINT64_MAX: not known */
+	uint64_t targets_n; /* the rows that lock_targets() found; UINT64_MAX: not known */
 	/* Of the finder that is running. */
 	bool takes, exclusive;
 	uint64_t found_n, found_sum;
 	struct lock_request blocked;
 	const struct finder *finder;
-	struct schema_table
-		*parents[FINDER_TABLES_MAX]; /* those of its tables that may get children */
-	struct err *failure;		     /* of a callback; its code is `failed` */
+	struct schema_table *parents[FINDER_TABLES_MAX]; /* its tables that foreign keys refer to */
+	struct err *failure;				 /* of a callback; its code is `failed` */
 	int failed;
 };
 
@@ -72,7 +71,8 @@ static void look_for_children(void *ctx, uint64_t table, uint64_t name)
 		c->claim, &(struct lock_request){name, table, LOCK_EXCLUSIVE, LOCK_KEY, false});
 }
 
-/* After an error the row is not skipped, and lock_parents() fails. */
+/* Whether another transaction is adding a row that refers to this one. After an error the result is
+ * false, so the row is not skipped and lock_parents() reports the error. */
 static bool is_getting_children(const struct claim *k, uint64_t table, int64_t rowid)
 {
 	struct children children = {.claim = k};
@@ -103,7 +103,7 @@ static void lock_key(void *ctx, uint64_t table, uint64_t name)
 	write_set_add(ctx, WRITE_SET_LOCKS_KEY, table, name);
 }
 
-/* For the finder's current rows of this table. */
+/* Locks the keys by which foreign keys can refer to the finder's current rows of this table. */
 static void lock_parents(struct claim *k, uint64_t table)
 {
 	const struct finder_keys *keys = &k->finder->keys;
@@ -252,7 +252,7 @@ static int claim_rows(struct claim *k, const struct finder *f, struct err *e)
 		return 0;
 	}
 	int code = find(k, f, locks_rows(k, f), e);
-	if (code == ERR_SQL && needed) /* it has met a row that the statement may never look at */
+	if (code == ERR_SQL && needed) /* the finder failed on a row that the statement may skip */
 		escalate(k, f);
 	if (code)
 		return code == ERR_SQL ? 0 : code;
@@ -281,7 +281,7 @@ static int find_uncommitted(void *ctx, struct err *e)
 	return find_again(ctx, false, e);
 }
 
-/* Returns whether there are any. */
+/* Adds the table locks that the statement's triggers need. Returns whether there are any. */
 static bool add_trigger_locks(struct claim *k)
 {
 	const struct footprint *f = k->footprint;
@@ -332,7 +332,7 @@ static int before(struct claim *k, struct err *e)
 		add_all_tables(k, table_lock(k, FINDER_SOURCE));
 	for (uint32_t i = 0; i < f->finders_n && !code; i++)
 		code = claim_rows(k, &f->finders[i], e);
-	if (!code && k->missed) /* the row may be one of its own */
+	if (!code && k->missed) /* an unapplied record of its transaction may match */
 		code = partial_after(run, k->st, 0, false, e);
 	if (!code && k->missed && !f->skips_locked)
 		code = probe_finders(run, f, k->params, find_uncommitted, k, e);
@@ -353,7 +353,7 @@ static bool guard_aside(struct claim *k)
 	const struct footprint *f = k->footprint;
 	struct run *run = k->run;
 	bool guarded = !run->began && !f->query && !f->opaque && !f->ignores && has_all_finders(f);
-	struct meter meter; /* so that slow finders do not end the request's allowance */
+	struct meter meter; /* excludes the finders from the request's time limit */
 	struct err ignored;
 
 	meter_begin(&meter, run->c);
@@ -367,7 +367,7 @@ static bool guard_aside(struct claim *k)
 	return guarded;
 }
 
-/* It cannot see the locks, so as a step it protects whole tables. */
+/* A write that runs aside cannot see the lock table, so in a transaction it locks whole tables. */
 static void claim_aside(struct claim *k)
 {
 	k->guarded = guard_aside(k);
@@ -409,7 +409,7 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 	if (!code && k->finds_causes)
 		code = find_causes(k, status != 0, &own);
 	k->run->refused = writes && status;
-	/* More rows may match now than a moment ago. */
+	/* The query depends on the time, so lock the rows that have come to match meanwhile. */
 	if (!code && !status && k->locking && !writes && f->timed)
 		code = find_again(k, true, &own);
 	if (code)

@@ -44,7 +44,7 @@ int claims_refuse(struct namespace *ns, struct transaction *t, struct store_requ
 bool store_wait_is_over(struct store_request *r);
 /* Gives up a request's place in the queue, if it has one. */
 void store_wait_end(struct store *s, struct store_request *r);
-/* Call after each try of a request: does that, unless it still waits for a lock. */
+/* Call after each attempt at a request: leaves the queue, unless it still has to wait. */
 void claims_tried(struct store *s, struct store_request *r);
 
 #endif

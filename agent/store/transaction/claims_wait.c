@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-/* "": it is not known. */
+/* Returns the name of the lock's table, or "" if it is not known. */
 static const char *table_of(struct namespace *ns, const struct lock_request *wanted)
 {
 	const struct schema_object *o = NULL;
@@ -55,7 +55,7 @@ int claims_refuse(struct namespace *ns, struct transaction *t, struct store_requ
 	}
 	if (r->queues) {
 		waits_enqueue(l, t ? &t->owner : NULL, wanted, &r->waiter);
-		/* Those that it waits for may now pass the queue. */
+		/* Recheck the queue: the transactions it waits for may now overtake it. */
 		ns->store->transactions_ended += r->waiter != NULL;
 	}
 	if (r->waiter) {

@@ -10,7 +10,8 @@ static void keep_keys(const struct duplicates *d, uint64_t table)
 		write_set_table(d->set, WRITE_SET_KEEPS_KEYS, table);
 }
 
-/* Half of the limit is left for the rows that transactions change. */
+/* Locks a duplicate. Once half of the lock limit is used, it protects all keys of the table
+ * instead, so that the other half remains for changed rows. */
 static void add_lock(const struct duplicates *d, enum write_set_kind kind, uint64_t table,
 		     uint64_t name)
 {
@@ -149,7 +150,8 @@ static int find_for_insert(struct duplicates *d, int constraint, struct err *e)
 	int code = 0;
 
 	if (is_unique(constraint) || constraint == SQLITE_CONSTRAINT_FOREIGNKEY) {
-		/* The first duplicate is the cause, unless some are allowed or rows have stayed. */
+		/* Stop at the first duplicate, unless the statement can pass duplicates or keep
+		 * rows after an error. */
 		d->stops = !f->ignores && !f->upserts && !d->st->keeps && !s->keeps && !s->replaces;
 		code = redo(d, duplicates_prepare_insert(s, d->st, DUPLICATES_SKIP_ALL), &changes,
 			    e);
@@ -204,14 +206,14 @@ static int find_for_update(struct duplicates *d, int constraint, uint64_t target
 		else if (item->table == table && item->kind == WRITE_SET_ROW && rows)
 			add_lock(d, WRITE_SET_SHARES_ROW, table, item->name);
 	}
-	/* The repetition surely has the same first duplicate, but not the later ones. */
+	/* The repetition may miss duplicates after the first, so protect all keys. */
 	if (changes.overflowed || (skipped && targets_n != 1))
 		keep_keys(d, table);
 	write_set_done(&changes);
 	return code;
 }
 
-/* Not counting the statement's own table, which is the first. */
+/* Whether a trigger writes the table. The first entry, the statement's own table, is skipped. */
 static bool triggers_write(const struct statement *st, uint64_t table)
 {
 	return statement_tables_include(&st->changes, 1, table);

@@ -33,7 +33,7 @@ struct duplicates {
 	struct rd params;
 	struct write_set *set;	      /* the request's */
 	bool reports;		      /* it has run in the form that calls my_duplicate() */
-	bool found;		      /* that was called */
+	bool found;		      /* my_duplicate() was called */
 	bool stops;		      /* the first call ends the statement */
 	const struct write_set *redo; /* what its repetition has changed so far */
 };

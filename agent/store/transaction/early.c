@@ -1,7 +1,7 @@
 #include "agent/store/transaction/early.h"
 
-/* The name of the only row that the step has used, if it has updated that for the first time; or 0.
- */
+/* If the step only updated one row, which its transaction had not locked yet, returns that row's
+ * lock name; otherwise 0. */
 static uint64_t only_row(const struct transaction *t, const struct write_set *set)
 {
 	if (set->n == 0 || set->all || t->owner.by_table || t->level == ISOLATION_NATIVE)

@@ -48,7 +48,8 @@ void generated_begin(struct run *run)
 	g->failed = false;
 	g->on = run->step && (q->reports_ids || q->ids.n ||
 			      (run->ns->store->o.id_ranges && isolation_of(q) != ISOLATION_NATIVE));
-	/* A row that names its number is reported as before, although the counter has passed it. */
+	/* A replay starts its spans where the first run did, so that explicit ids are reported as
+	 * before, although the counter has passed them. */
 	for (struct rd ids = rd_of(q->ids); g->on && generated_next(&ids, &span);) {
 		span.first = span.last = 0;
 		add(g, span);

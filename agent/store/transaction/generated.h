@@ -21,8 +21,8 @@ struct generated_span {
 	bool given;	     /* `start` is that of sql_request.ids */
 };
 
-/* Around a request. They collect only for a step that needs ranges.h or a report. The second
- * returns r->status, which becomes ERR_NOMEM if numbers could not be recorded. */
+/* Call these before and after a request. They collect only if a step's numbers are reported,
+ * replayed or covered by ranges.h. The second returns r->status, which may become ERR_NOMEM. */
 void generated_begin(struct run *run);
 int generated_end(struct run *run);
 /* Call these when a table's counter is raised before a statement, and for each inserted row. */

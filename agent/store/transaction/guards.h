@@ -24,7 +24,7 @@ struct guard {
 	struct finder_keys keys;
 	struct table_list tables; /* all that it reads */
 	uint64_t sum;		  /* of the rows' names */
-	uint64_t stamp, records;  /* it saw these changes of others, and of its transaction */
+	uint64_t stamp, records;  /* the history's stamp and the record count when it ran */
 	bool timed;
 	bool undone; /* some of those records were rolled back, so it cannot be repeated */
 };
@@ -44,7 +44,7 @@ bool guards_concern(const struct run *run);
 int guards_admit(struct run *run, struct err *e);
 
 bool guards_is_due(const struct transaction *t, const struct guard *g);
-/* Runs it on the writer as it is. ERR_CONFLICT: there is a phantom. */
+/* Reruns the guard's query on the writer's current state. ERR_CONFLICT: there is a phantom. */
 int guards_check(struct transaction *t, const struct guard *g, struct err *e);
 
 #endif

@@ -6,7 +6,7 @@
 #include "agent/store/sqlite/spill.h"
 #include "agent/store/transaction/claims.h"
 
-/* What it has at that moment becomes a part, whose log entry needs space for a head too. */
+/* If the records may still become the first part of a large write, leave space for its header. */
 size_t large_records_max(const struct transaction *t, const struct store_request *r)
 {
 	size_t entry_bytes = t->ns->store->o.entry_bytes_max;
@@ -32,7 +32,8 @@ uint64_t large_memory_bytes(const struct transaction *t)
 	return bytes < SPILL_MEMORY_BYTES ? bytes : SPILL_MEMORY_BYTES;
 }
 
-/* A few shared locks stay as they are, so that others can still write the parent tables. */
+/* Whether shared row locks should become table locks too. A few are kept as row locks, so that
+ * other transactions can still write the parent tables. */
 static bool shares_many_rows(const struct transaction *t)
 {
 	size_t n = 0;
@@ -65,7 +66,7 @@ int large_take_locks(struct transaction *t, struct store_request *r, struct writ
 	write_set_by_table(set);
 	if (first)
 		add_locked_tables(t, shared_too, set);
-	now.reads = 0; /* a locking read has shown some rows, not their tables */
+	now.reads = 0; /* these table locks supersede no earlier reads (validate.c) */
 	int code = claims_admit(t->ns, t, r, set, e);
 	if (!code)
 		code = locks_take(l, set, &t->owner, now, e);

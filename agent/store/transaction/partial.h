@@ -21,7 +21,8 @@
 #define PARTIAL_RECORDS_MAX 1000
 
 bool partial_is_worthwhile(const struct transaction *t);
-/* Adds the tables that the transaction's rows in these may refer to. Sets as in table_bit(). */
+/* Returns the tables whose records are needed to use `tables`: these and their possible parents, or
+ * none if the transaction has not changed them. Sets are as in table_bit(). */
 uint64_t partial_with_parents(const struct transaction *t, uint64_t tables);
 
 /* Around each statement of a step; `exact`: its write set lists all that it depends on. Both may
@@ -30,7 +31,7 @@ int partial_before(struct run *run, const struct statement *st, struct err *e);
 int partial_after(struct run *run, const struct statement *st, int status, bool exact,
 		  struct err *e);
 
-/* The same for a statement that always needs all records. */
+/* For a statement that needs all records: fails and sets run.needs_all if some are missing. */
 int partial_refuse(struct run *run, struct err *e);
 
 /* Call when a step's write set is about to be locked. */

@@ -5,16 +5,16 @@
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/view.h"
 
-/* For a query that the snapshot could answer only at great cost, or not at all. */
+/* The longer time limit on the writer, for a query that is costly or impossible on the snapshot. */
 #define PATIENT_MS 1000
 
 /* What has happened to the tables of a query. */
 struct table_survey {
 	struct transaction *t;
 	uint64_t snapshot, tables;
-	bool own, others; /* its transaction, or another that is live, has written some */
+	bool own, others; /* some were written by this transaction; by another, live one */
 	bool changed, uncommitted;
-	bool redefined; /* it has written one that may not be the snapshot's table of that name */
+	bool redefined; /* it wrote a table that may have been redefined since the snapshot */
 	bool points;	/* it only looks up single rows by unique keys */
 	uint32_t found_n;
 };
@@ -69,7 +69,7 @@ static void survey_outdated(struct table_survey *s, const struct sql_request *q)
 	s->own = s->changed = true;
 }
 
-/* Counts the rows that the snapshot would show as the writer does. */
+/* Counts the rows that are unchanged since the snapshot, or were written by this transaction. */
 static bool count_same(void *ctx, uint64_t table, uint64_t row)
 {
 	struct table_survey *s = ctx;
@@ -125,7 +125,8 @@ static int run_here(struct table_survey *s, struct store_request *r, struct err 
 	return code ? code : r->status == ERR_TIMEOUT ? ERR_TIMEOUT : 0;
 }
 
-/* Tells the client's node to read its snapshot, which has the rows of this many records. */
+/* Tells the client's node to run the query on its snapshot, and sends the transaction's own rows if
+ * needed. The node already has those of the first `records` records. */
 static int send_back(const struct table_survey *s, uint64_t records, struct store_request *r,
 		     struct err *e)
 {

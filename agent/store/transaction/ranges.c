@@ -21,7 +21,7 @@ struct id_range {
 	char *name;
 	int64_t limit;	 /* of the column's type */
 	int64_t ahead;	 /* the size of the last range; 0: there was none */
-	int64_t used;	 /* the largest number of a step; 0: the range has ended */
+	int64_t used;	 /* the largest number handed out; 0: the range has ended */
 	int64_t ceiling; /* the newest */
 	int64_t safe;	 /* a committed ceiling */
 	uint64_t stamp;	 /* of the entry with `ceiling` (lock/history.h); 0: it is not logged */
@@ -224,8 +224,7 @@ int ranges_log(struct namespace *ns, uint64_t now_us, struct buf *payload, struc
 
 /* --- steps --- */
 
-/* The schema has the type's largest value only in a check. It decides nothing but a range's size.
- */
+/* Reads the largest value of the column's type from its CHECK. It only bounds a range's size. */
 static int64_t limit_of(struct namespace *ns, const char *table)
 {
 	char *sql = NULL;
@@ -251,7 +250,7 @@ static struct id_range *add(struct namespace *ns, uint64_t table, const char *na
 	return &x->rows[x->n++];
 }
 
-/* An entry makes a transaction apply its records again, so a large one gets ranges of its size. */
+/* Logging a ceiling makes the transaction reapply its records, so ranges grow with its size. */
 static void extend(const struct transaction *t, struct id_range *range)
 {
 	if (!range->limit)

@@ -16,11 +16,11 @@
 struct regenerate {
 	struct regenerate_table {
 		uint64_t table;
-		int64_t counter; /* the real one */
+		int64_t counter; /* the value to restore after the step */
 		bool hides;
 	} * tables;
 	size_t n;
-	bool hides; /* in any of them */
+	bool hides; /* some table has hidden rows */
 };
 
 static int refuse(struct err *e)
@@ -136,7 +136,7 @@ int regenerate_run(struct run *run, bool *ret_fresh)
 struct regenerate_scan {
 	struct run *run;
 	uint64_t cursors[CURSORS_MAX]; /* their tables, if these have hidden rows */
-	int ignored_until;	       /* an address */
+	int ignored_until;	       /* instructions before this address are not checked */
 	/* In a trigger: its table, and the operand with which Param loads the new row's rowid. */
 	uint64_t trigger_table;
 	int64_t new_rowid;

@@ -23,9 +23,9 @@
 
 #include <stdlib.h>
 
-/* The status of requests that are left for the writer in this batch, until they are answered. */
+/* A temporary status: steps_read() has left the request to steps_write(). */
 #define FOR_WRITER 1
-/* A transaction with fewer changes is applied again about as fast as a statement runs. */
+/* Smaller transactions are reapplied about as fast as a statement runs, and are not timed. */
 #define LARGE_BYTES 4096
 #define APPLIED_ROWS_PER_MS 200
 
@@ -78,7 +78,7 @@ int steps_abort(struct transaction *t, struct store_request *r, struct err *e)
 	struct namespace *ns = t->ns;
 
 	request_clear_results(r);
-	/* The client's next try should see the commit that it has lost to. */
+	/* Unless native, the error waits until a retry would see the conflicting commit. */
 	r->settled = t->level == ISOLATION_NATIVE;
 	ns->broken |= ns->in_transaction && sqlite3_get_autocommit(ns->connection.db);
 	if (r->status != ERR_CONFLICT || ns->broken) {
@@ -298,7 +298,8 @@ static int settle(struct transaction *t, struct run *run, struct suspects *ret_s
 	return 0;
 }
 
-/* An error tells the client something about the rows too, which must stay true. */
+/* Keeps locks for a failed statement: its error, such as a duplicate key, tells the client a fact
+ * about the rows, which must stay true until the transaction ends. */
 static void lock_refusal(struct transaction *t, struct run *run)
 {
 	struct store_request *r = run->r;
@@ -355,7 +356,7 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 	if (!code && too_long) {
 		aside_want(r, first);
 	} else if (!code && first && r->status == ERR_LOCKED) {
-		/* It has seen nothing, so the holder's commit is no conflict. */
+		/* It has read nothing yet, so the lock holder's commit is no conflict. */
 		code = transact_park(t->ns, e);
 		t->dated = false;
 	}
@@ -373,7 +374,8 @@ static uint32_t busy_ms_max(const struct transaction *t, const struct store_requ
 	return ms + (uint32_t)(t->rows / APPLIED_ROWS_PER_MS);
 }
 
-/* *fresh: it generates new numbers. Otherwise it is set if that turns out to be necessary. */
+/* With *fresh, runs the step with new AUTO_INCREMENT numbers. Otherwise it replays the given ones,
+ * and sets *fresh if that fails. */
 static int attempt(struct run *run, bool *fresh)
 {
 	generated_begin(run);
@@ -490,7 +492,7 @@ int steps_write(struct namespace *ns, struct store_request *const *requests, siz
 		early_hold(t, r);
 		if (!code && !r->status && ranges_cover(t, r, &r->err))
 			r->status = r->err.code = ERR_CONFLICT;
-		if (r->status == ERR_SQL && r->sql->ids.n) /* no row has kept a number */
+		if (r->status == ERR_SQL && r->sql->ids.n) /* the failed step stored none of them */
 			generated_as_given(r);
 		t->answered |= r->status == 0;
 		if (!code && r->status == ERR_DISK_FULL)

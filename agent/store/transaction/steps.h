@@ -23,7 +23,7 @@ int steps_lost(const struct namespace *ns, const struct store_request *r, struct
 void steps_watch(struct run *run);
 /* Checks whether a request or step may make the changes that it has just made. */
 int steps_admit(struct run *run, struct err *e);
-/* transact_resume() for a step, which is told how long that took. */
+/* transact_resume(), which also records its duration in r->resumed_us for a large transaction. */
 int steps_resume(struct transaction *t, struct store_request *r, struct err *e);
 /* Ends a transaction because of a failed step, and writes the error message. */
 void steps_fail(struct transaction *t, struct store_request *r);

@@ -41,7 +41,7 @@ static int set_savepoint(struct transaction *t, const char *name, struct err *e)
 			      e);
 }
 
-/* Updates the stamp up to which no open transaction asks for changes. */
+/* Sets history.oldest to the oldest stamp that an open transaction may still compare against. */
 static void set_oldest(struct store *s, struct namespace *ns)
 {
 	uint64_t oldest = UINT64_MAX;
@@ -451,8 +451,8 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
-/* If a transaction waits for a checkpoint, it can be tried again when that has ended, as if a
- * transaction had ended. */
+/* Checks whether a checkpoint still delays the transaction's snapshot. If not, it increments
+ * transactions_ended, which makes waiting requests retry. */
 static bool still_awaits_checkpoint(struct transaction *t)
 {
 	t->awaits_checkpoint = namespace_view_must_wait(t->ns, false);

@@ -22,7 +22,7 @@
 #include "agent/store/transaction/transaction.h"
 #include "common/proto/isolation.h"
 
-/* By how much the record that exceeds the limit may exceed it. */
+/* Extra buffer space for the one record that crosses the size limit. */
 #define TRANSACT_SPARE_BYTES 4096
 
 /* For inspect.h. */
@@ -42,7 +42,7 @@ struct transaction {
 	bool awaits_checkpoint; /* namespace_view_begins() has refused its snapshot */
 	uint64_t begun;		/* version when it began: a snapshot must not be older */
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
-	bool dated;	/* it has one of these; until then `since` is the stamp of its beginning */
+	bool dated;	/* `since` is one of those; until then, the stamp of its beginning */
 	bool wrote;	/* it uses the writer from now on */
 	bool was_writable;  /* as in store_request, for any step */
 	bool answered;	    /* a step was executed */
@@ -60,7 +60,7 @@ struct transaction {
 	/* partial.h */
 	uint64_t changed_tables, keyed_tables, parent_tables; /* of all its write sets */
 	uint64_t missing;	 /* while it is live: tables whose records are not all applied */
-	uint64_t dependent_rows; /* the records after so many can be applied without those before */
+	uint64_t dependent_rows; /* from this record on, none depends on an earlier one */
 	struct sketch sketch;
 	/* early.h */
 	struct history_series series;
@@ -91,7 +91,7 @@ int transact_begin_aside(struct namespace *ns, struct aside *a, struct transacti
 void transact_goes_aside(struct transaction *t, struct aside *a);
 /* Call when that write has come back or was abandoned. */
 void transact_is_back(struct transaction *t);
-/* Call when that was its first write and nothing of it is left: the transaction starts afresh. */
+/* Call if its first write left no changes: it then counts as having neither read nor written. */
 void transact_wrote_nothing(struct transaction *t);
 /* Whether a write of this transaction other than `a` is running aside. */
 bool transact_is_away(struct transaction *t, const struct aside *a);

@@ -10,15 +10,15 @@
 
 struct logged_read {
 	size_t offset;	  /* in the log */
-	uint64_t records; /* of the transaction, when it was made */
+	uint64_t records; /* the transaction's record count at the time of the read */
 	bool undone;	  /* some of those were rolled back, so it cannot be repeated */
 	bool due;	  /* the current validation needs it */
 };
 
 struct suspect {
 	uint64_t row, table;
-	uint32_t first_read; /* earlier ones were superseded by a locking read */
-	bool certain;	     /* it has changed */
+	uint32_t first_read; /* earlier reads were superseded by a locking read */
+	bool certain;	     /* the history shows a change, rather than being unknown */
 };
 
 struct validation {
@@ -194,7 +194,8 @@ static bool finds_one_row(const struct validation *v, const struct footprint *f)
 	       v->found_n == 1;
 }
 
-/* A lookup by a key that has stayed with its row has never looked at another row. */
+/* Whether the read can only have seen the row that it finds now: it is a lookup by rowid, or by a
+ * unique key of a table whose keys have not changed. */
 static bool saw_one_row(const struct validation *v, const struct footprint *f)
 {
 	const struct finder *only = f->finders;
@@ -206,7 +207,8 @@ static bool saw_one_row(const struct validation *v, const struct footprint *f)
 				      write_set_keys_of(only->keys.tables[0]), v->t->since);
 }
 
-/* The finders show the rows that match now. One that matched only before shows in the result. */
+/* Checks whether a read matches a suspect row now. A row that only matched earlier is detected by
+ * comparing results. */
 static int find_suspects(void *ctx, const struct footprint *f, struct rd params, struct err *e)
 {
 	struct validation *v = ctx;
@@ -240,7 +242,7 @@ static int conflict(const struct validation *v, bool certain, struct err *e)
 		       certain ? "has" : "may have");
 }
 
-/* Whether the only result would have this hash without its rows. */
+/* Whether the logged `hash` is that of an empty result with the same columns. */
 static bool was_empty(const struct store_request *r, uint64_t hash)
 {
 	struct sql_answer a = {.results_n = r->results_n, .results = buf_slice(&r->results)};
@@ -292,7 +294,7 @@ static int check_read(struct validation *v, struct err *e)
 	return 0;
 }
 
-/* An applier_reached. */
+/* An applier_reached callback: runs the checks that belong after this many records. */
 static int check_up_to(void *ctx, uint64_t records, struct err *e)
 {
 	struct validation *v = ctx;
@@ -334,7 +336,7 @@ static int validate(struct transaction *t, const struct suspects *suspects, stru
 
 	for (; v.read < t->reads_n; v.read++) {
 		v.concerned = false;
-		/* One that could not even be prepared has read nothing. */
+		/* A read that failed, and cannot be prepared now either, is no conflict. */
 		bool failed = request_of(&v, &q) == ISOLATION_FAILED;
 		if (reads && (q.statements_n == 0 ||
 			      (footprint_each(&t->ns->schema, &q, note_concern, &v, e) && !failed)))

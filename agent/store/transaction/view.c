@@ -55,7 +55,8 @@ static int take_snapshot(struct transaction *t, struct err *e)
 	return open_snapshot(t, e);
 }
 
-/* Where SQLite has committed all, a snapshot is cheap, and other threads can read it. */
+/* Whether to read on the writer and postpone the snapshot. That pays only if a snapshot would need
+ * a flush; otherwise it is cheap, and other threads can read it. */
 static bool may_put_off(const struct transaction *t)
 {
 	const struct transactions *x = &t->ns->transactions;
