@@ -329,7 +329,7 @@ int authorize_fallback(struct plan *d, const struct plan_context *c, struct err 
 		 : s->database[0] ? s->database
 				  : "main");
 	uint32_t held = plan_privileges(s, database, slice_str(""));
-	if (!held || held & PRIVILEGE_SHOW_VIEW) /* the store refuses the former */
+	if (!held || held & PRIVILEGE_SHOW_VIEW) /* with no privileges, the store refuses it */
 		return 1;
 	const struct catalog *all = c->catalog(c->ctx, database);
 	if (!all) {

@@ -197,7 +197,7 @@ static void open_routine(struct auth_walk *w, const struct definition *d)
 
 	authorize_require_on(w, d->name, PRIVILEGE_EXECUTE);
 	const struct ast *create = called_parse(m, d, &text);
-	/* Changes are statements of their own, unless a trigger calls it. */
+	/* A routine's writes are checked when they run, unless it is part of a trigger. */
 	if (!w->a->in_trigger)
 		w->ignored = CHANGES;
 	enter(w, &d->attributes);
@@ -222,7 +222,7 @@ static void check_explained(struct emit *m, const struct use *u, bool is_view)
 			"EXPLAIN/SHOW can not be issued; lacking privileges for underlying table");
 }
 
-/* The list grows meanwhile. */
+/* Adds what the views and routines in the list use. These additions are expanded in turn. */
 static void open_all(struct emit *m, struct authorization *a)
 {
 	for (const struct use *u = a->first; u && emit_ok(m); u = u->next) {
@@ -346,7 +346,7 @@ bool authorize_trigger(struct emit *m, struct slice table, const struct trigger 
 	if (trigger->attributes.anonymous)
 		w.definers.n = 0;
 	authorize_require_on(&w, table, PRIVILEGE_TRIGGER);
-	/* Without a definer, its creator's privileges were enough. */
+	/* Without a definer the body is not checked: its creator's privileges were enough. */
 	if (trigger->attributes.definer && !trigger->attributes.anonymous)
 		w.flags = 0;
 	if (trigger->attributes.definer)

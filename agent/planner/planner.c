@@ -158,7 +158,7 @@ static void note_existence(struct emit *m, const struct ast *x)
 	     creates = (x->kind == AST_CREATE_TABLE || x->kind == AST_CREATE_VIEW) &&
 		       x->flags & AST_F_IF_NOT_EXISTS;
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
-	uint64_t schema = m->d->schema; /* 0 for the release, which knows nothing of it */
+	uint64_t schema = m->d->schema; /* restored below; 0 for 0.1.0 nodes */
 	const struct catalog *c =
 		(drops || creates) && database[0] ? m->c->catalog(m->c->ctx, database) : NULL;
 	m->d->schema = schema;
@@ -207,7 +207,7 @@ static bool may_call(const struct ast *x)
 	       (x->kind == AST_SELECT || x->kind == AST_DO || x->kind == AST_SET);
 }
 
-/* What nodes of the release understand. */
+/* Removes the features that 0.1.0 nodes do not understand from the plan. */
 static void suit_release(struct emit *m)
 {
 	struct plan *d = m->d;
@@ -222,8 +222,8 @@ static void suit_release(struct emit *m)
 			  "are nodes of an older version': upgrade them");
 }
 
-/* The leader may know a table that this node does not have yet: then it finds these definitions
- * outdated, and the statement is planned again. Else it tells that there is none. */
+/* Replaces the plan by a statement that checks for the missing table on the leader. If its schema
+ * is newer, the statement is planned again; otherwise it reports the missing table. */
 static void ask_for_missing(struct emit *m)
 {
 	struct plan *d = m->d;
@@ -269,7 +269,7 @@ static void confirm_skipped(struct emit *m)
 	emit_end_statement(m);
 }
 
-/* The request's last statement asks what functions had to tell. */
+/* Appends a query for the warnings, counts and ids that SQL functions have collected. */
 static void ask_warnings(struct emit *m, const struct ast *x)
 {
 	bool tallies = m->d->info == INFO_TALLIED && x->kind == AST_INSERT;
@@ -497,8 +497,8 @@ static struct ast *statement_for(const struct ast *x)
 		       : NULL;
 }
 
-/* The statement is planned with a copy of the session's settings. Those that the session carries
- * out itself, as CALL, would not see it. */
+/* Plans SET STATEMENT … FOR with a copy of the session's settings. Statements that the session
+ * executes itself would not see that copy, and are rejected, except for CALL and SHOW. */
 static int plan_for(struct plan *d, struct slice sql, const struct ast *x,
 		    const struct plan_context *c, struct err *e)
 {

@@ -111,7 +111,7 @@ static void walk_all(struct emit *m, struct ast *first, const struct cte_name *k
 		walk(m, first, known);
 }
 
-/* The children behind `cte`, which know it. */
+/* Walks the CTEs from `cte` on and then `rest`, each with the earlier CTEs' names in scope. */
 static void walk_with(struct emit *m, struct ast *cte, bool recursive, struct ast *rest,
 		      const struct cte_name *known)
 {

@@ -246,7 +246,7 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 	return 0;
 }
 
-/* Variables that tell the same, or a part of it. */
+/* Updates the variables that depend on this one: its alias, or its collation or character set. */
 static int keep_in_step(struct variables *v, const char *name, struct slice text, struct err *e)
 {
 	const char *alias = setting_alias(name);
@@ -327,7 +327,7 @@ static uint16_t literal_collation(const struct variables *v)
 	return c && c->id != COLLATION_BINARY ? c->id : COLLATION_UTF8MB4_BIN;
 }
 
-/* So that not every statement has to look. */
+/* Recomputes the fields that cache the settings, so that statements need no lookups by name. */
 static void settle(struct variables *v)
 {
 	struct value limit, ms, s, modes;
@@ -449,7 +449,7 @@ void variables_follow(struct variables *v, struct node_defaults defaults)
 
 void variables_begin(struct variables *v, struct variables *global)
 {
-	struct err ignored; /* there is room for as many */
+	struct err ignored; /* they fit in `global`, so they fit here */
 
 	v->global = global;
 	v->node = global->node;

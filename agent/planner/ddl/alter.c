@@ -61,7 +61,7 @@ static const struct my_key *successor(const struct emit *m, const struct alterat
 	for (const struct my_key *k = a->now.keys; k < a->now.keys + a->now.keys_n; k++)
 		if (!my_table_key(a->was, k->name) && same_parts(a, was, k))
 			renamed = k;
-	/* Of equal keys, only the first can become it. */
+	/* Of several identical old keys, only the first counts as renamed. */
 	for (const struct my_key *k = a->was->keys; renamed && k < was; k++)
 		if (!my_table_key(&a->now, k->name) && same_parts(a, k, renamed))
 			return NULL;
@@ -143,7 +143,7 @@ static bool same_touches(const struct alteration *a)
 	return true;
 }
 
-/* The clients' triggers, and their indexes in SQLite's SQL, went with the old table. */
+/* Recreates the user's triggers and SQLite-dialect indexes, dropped with the old table. */
 static void restore_dependents(struct emit *m, const struct alteration *a)
 {
 	for (uint32_t i = 0; i < a->catalog->indexes_n && a->old->ours; i++) {
@@ -282,7 +282,7 @@ static void seek_duplicates(struct emit *m, const struct alteration *a)
 			alter_name_duplicate(m, a, &a->now.keys[i]);
 }
 
-/* MySQL tells how many rows there are when it has to copy them. */
+/* Reports the number of rows as affected, in the cases where MySQL would copy the table. */
 static void tell_rows(struct emit *m, const struct alteration *a, const struct ast *x)
 {
 	bool only_renames = ast_find(x, AST_RENAME) && !x->first->next->next;
@@ -324,7 +324,7 @@ static void refuse_move(struct emit *m, const struct catalog *c, const struct as
 	}
 }
 
-/* PARTITION BY is taken and changes nothing. What would remove rows must not be. */
+/* Partitioning is accepted and ignored, but actions that would remove rows must be rejected. */
 static void refuse_partitions(struct emit *m, const struct ast *x)
 {
 	for (const struct ast *o = x->first; o; o = o->next) {
@@ -354,7 +354,7 @@ static bool passes_over(struct emit *m, const struct ast *x, const struct ast *n
 
 #define NAME(s) (int)((s).n < 192 ? (s).n : 192), (const char *)(s).p
 
-/* What IF EXISTS and IF NOT EXISTS pass over, of columns and keys. */
+/* Adds notes for the errors about columns and keys that IF [NOT] EXISTS suppresses. */
 static void note_action(struct emit *m, const struct my_table *was, const struct ast *x)
 {
 	bool adds = x->kind == AST_ADD || x->kind == AST_CREATE_INDEX;
@@ -387,7 +387,7 @@ static void note_actions(struct emit *m, const struct my_table *was, const struc
 		note_action(m, was, x);
 		return;
 	}
-	/* MariaDB tells of columns, then of what is dropped, then of new keys. */
+	/* MariaDB's order of notes: columns, then drops, then new keys. */
 	for (int turn = 0; turn < 3; turn++)
 		for (const struct ast *action = x->first; action; action = action->next)
 			if (turn == (ast_find(action, AST_KEY) ? 2 : action->kind == AST_DROP))

@@ -101,8 +101,8 @@ static bool had_check(const struct my_table *was, const struct my_check *check)
 	return check->ignored;
 }
 
-/* SQLite can rename a column, too, if nothing else in the database might stand in its way: it reads
- * all views and triggers, which need not be right. */
+/* Whether SQLite's RENAME COLUMN is safe: no new name belonged to another column, and there are no
+ * views. SQLite parses all views and triggers for it, and these may be invalid. */
 static bool may_rename(const struct alteration *a)
 {
 	for (uint32_t i = 0; i < a->catalog->tables_n; i++)

@@ -109,7 +109,7 @@ static bool is_left(const struct alteration *a, uint32_t column)
 	return false;
 }
 
-/* Such a table knows the type REAL by that name only. */
+/* Whether it is a STRICT table, in which SQLite accepts the type name REAL but not DOUBLE. */
 static bool is_strict(struct slice sql)
 {
 	struct lexer l = lexer_of(sql, true);
@@ -143,7 +143,7 @@ static void add_column(struct emit *m, const struct alteration *a, uint32_t i)
 			     (int)c->name.n, (const char *)c->name.p);
 	begin(m, a, " ADD COLUMN ");
 	define_column(m, &a->now, c);
-	/* What MySQL gives the rows that are there. */
+	/* Existing rows get MySQL's implicit default. */
 	if (empty)
 		emit_put(m, my_type_text(c->type) ? " DEFAULT ''" : " DEFAULT 0");
 	emit_end_statement(m);

@@ -44,7 +44,7 @@ static bool is_uuid(const struct ast *x)
 	return x->kind == AST_CALL && !x->first && my_name_eq(x->text, slice_str("UUID"));
 }
 
-/* Each row gets its own, and the same one on every node. */
+/* Writes a UUID made from a random seed and the rowid: it differs by row, but not by node. */
 static void put_uuid(struct emit *m, const char *rowid)
 {
 	static const char *const parts[] = {"1,8)||'-'||", "9,4)||'-4'||", "13,3)||'-a'||",
@@ -127,8 +127,8 @@ static void put_new(struct emit *m, const struct alteration *a, const struct my_
 	}
 }
 
-/* Has a NULL to be looked at on its way into a column that takes none? SQLite would refuse it where
- * it is to become 0, and give it a number in a key of whole numbers. */
+/* Whether a column that becomes NOT NULL needs its NULLs handled explicitly. SQLite would reject
+ * them where MySQL stores 0, and would generate a rowid for them in an integer primary key. */
 static bool fills(const struct emit *m, const struct alteration *a, uint32_t i)
 {
 	const struct my_column *was = &a->was->columns[a->from[i]], *now = &a->now.columns[i];
@@ -152,8 +152,7 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 	bool shows =
 		my_type_text(now->type) || (my_type_binary(now->type) && now->type.base != MY_BIT);
 	bool choice = was->type.base == MY_ENUM || was->type.base == MY_SET;
-	/* Of an ENUM a number gets the value's place, and of a BIT a short string gets the digits.
-	 */
+	/* Use the numeric value for ENUM or SET to a number, and for BIT to a short string. */
 	bool places = was->type.base == MY_BIT ? shows && !is_large_object(now->type)
 					       : choice && my_type_number(now->type);
 	/* A NULL becomes the current time there, which must be the same on all nodes. */
@@ -236,7 +235,7 @@ bool alter_numbers_rows(struct emit *m, const struct my_column *added)
 	return added->flags & MY_AUTO_INCREMENT || (x && is_uuid(x));
 }
 
-/* The old table's number of the row; one WITHOUT ROWID is counted in the order of its key. */
+/* Writes the new rowid: the old one, or the row's position by ORDER BY or a WITHOUT ROWID key. */
 static void put_rowid(struct emit *m, const struct alteration *a, struct scope *old,
 		      const char *name)
 {
@@ -375,7 +374,7 @@ void alter_rows(struct emit *m, const struct alteration *a)
 	emit_end_statement(m);
 }
 
-/* What the key will have of an old row. */
+/* Writes an old row's value for a key part: converted, cut to the prefix, and collated. */
 static void put_key_part(struct emit *m, const struct alteration *a, const struct my_part *part)
 {
 	const struct my_column *c = &a->now.columns[part->column];
@@ -410,7 +409,7 @@ static void put_key_parts(struct emit *m, const struct alteration *a, const stru
 	}
 }
 
-/* A row with a NULL in the key is like no other. */
+/* Excludes rows with a NULL in the key, which are never duplicates. */
 static void put_without_nulls(struct emit *m, const struct alteration *a, const struct my_key *key)
 {
 	emit_put(m, " WHERE ");

@@ -7,9 +7,8 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dump/dump_definition.h"
 
-/* As the other table, but without its foreign keys and numbers. false: there is nothing more to
- * plan.
- */
+/* CREATE TABLE … LIKE: copies the definition without foreign keys and AUTO_INCREMENT counter.
+ * Returns false if the statement has failed, or is already planned. */
 static bool like(struct emit *m, const struct ast *x, struct slice name, struct my_table *ret_table)
 {
 	const struct catalog_table *old =
@@ -22,7 +21,7 @@ static bool like(struct emit *m, const struct ast *x, struct slice name, struct 
 			  (int)old->table.name.n, (const char *)old->table.name.p);
 		return false;
 	}
-	/* A temporary table needs a MySQL definition, which is as good if it has all the rules. */
+	/* A temporary table needs a MySQL definition; use the derived one if it is complete. */
 	if (!old->ours && !old->first_release && (!m->d->temporary || old->lacks)) {
 		dump_definition_like(m, emit_catalog(m, x->first), old, m->statement);
 		return false;

@@ -204,7 +204,7 @@ static bool put_planned(struct emit *m, const struct my_table *t, const struct m
 	return true;
 }
 
-/* What SQLite cannot say is left to MySQL's definition, which INSERT goes by. */
+/* Writes DEFAULT, unless SQLite cannot express it; INSERT then takes it from MySQL's definition. */
 static void put_default(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	size_t at = m->out->len;
@@ -231,7 +231,7 @@ static void put_default(struct emit *m, const struct my_table *t, const struct m
 	}
 }
 
-/* What was written from `at` on, in the form of the column: SQLite would keep 1.5 in an INT. */
+/* Converts the expression from `at` on to the column's type: SQLite would keep 1.5 in an INT. */
 static void put_form(struct emit *m, size_t at, struct my_type t)
 {
 	char after[16];

@@ -53,13 +53,13 @@ static void put_foreign(struct emit *m, const struct my_table *t, const struct m
 		emit_printf(m, " ON UPDATE %s", updates);
 }
 
-/* SQLite would count on where the type ends. error.c knows the name. */
+/* Writes a CHECK that stops AUTO_INCREMENT at the type's maximum. error.c recognizes its name. */
 static void put_end(struct emit *m, const struct my_column *c)
 {
 	static const uint8_t bits[] = {
 		[MY_TINYINT] = 8, [MY_SMALLINT] = 16, [MY_MEDIUMINT] = 24, [MY_INT] = 32};
 
-	/* Tables of the release are no MySQL's, and their numbers have 64 bits. */
+	/* While 0.1.0 nodes run, tables follow SQLite's rules and have 64-bit ids. */
 	if (m->plain == PLAIN_RELEASED || c->type.base >= sizeof bits || !bits[c->type.base])
 		return;
 	EMIT(m, " CONSTRAINT $n CHECK($n",
@@ -101,7 +101,7 @@ void define_columns(struct emit *m, const struct my_table *t)
 	bool said = primary && primary->parts_n == 1 && primary->parts[0].column == rowid;
 
 	emit_put(m, "(");
-	/* Nodes of the release would not keep to it. */
+	/* Omit MySQL's definition while 0.1.0 nodes run, which would not enforce it. */
 	if (emit_ok(m) && m->plain != PLAIN_RELEASED)
 		define_note(m, t);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
@@ -213,7 +213,7 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 	EMIT(m, "$n AFTER UPDATE ON $n WHEN NEW.$n IS OLD.$n AND NEW.$n",
 	     define_joined(m, t->name, c->name, MARK_RULE), t->name, c->name, c->name, c->name);
 	emit_printf(m, " IS NOT %s", now);
-	/* The release could then drop none of these columns. */
+	/* This names the other columns, which 0.1.0 nodes then could not drop. */
 	if (m->plain != PLAIN_RELEASED)
 		define_if_changed(m, t);
 	EMIT(m, " BEGIN UPDATE $n SET $n", t->name, c->name);
@@ -304,7 +304,7 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 				      (!was || !my_table_has_decimals(was, false) ||
 				       my_table_has_decimals(was, true) ||
 				       ast_option(m->statement, W_FORCE)));
-	/* Otherwise a foreign key's own key stays when a later one could take its place. */
+	/* Only with mysql_compat is a foreign key's implicit index replaced by a later one. */
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		t->keys[i].for_foreign &=
 			m->c->session->applications && m->c->session->variables->defaults.compat;

@@ -29,7 +29,7 @@ static bool has_child(const struct catalog *c, struct slice name)
 	return false;
 }
 
-/* What is missing, as a list; false: nothing. A view is no table, and the other way round. */
+/* Lists the names that are missing or of the wrong kind (table or view). false: there are none. */
 static bool missing(const struct catalog *c, const struct ast *x, char *ret_names, size_t size)
 {
 	size_t n = 0;
@@ -152,7 +152,7 @@ void define_drop(struct emit *m, const struct catalog *c, struct slice name)
 	drop(m, "DROP TABLE ", name);
 }
 
-/* The leader tells this error, if it knows the same tables. */
+/* Writes a statement that fails on the leader with this error, unless its schema is newer. */
 static void refuse_missing(struct emit *m, const struct ast *x, const char *names)
 {
 	struct err missing;

@@ -79,8 +79,8 @@ static void put_rename(struct emit *m, const struct my_table *t, struct slice wa
 		define_rename_indexes(m, t, was, now);
 }
 
-/* Returns whether SQLite is to rename it. One that is not known here may be known to the leader,
- * who tells if not. */
+/* Renames a table or view in `r`, and returns whether SQLite must run a RENAME. An unknown name is
+ * left to the leader, which may have a newer schema, and otherwise reports the error. */
 static bool rename_one(struct emit *m, struct renaming *r, struct slice was, struct slice now)
 {
 	struct my_table *t = find(r, was);
@@ -100,7 +100,7 @@ static bool rename_one(struct emit *m, struct renaming *r, struct slice was, str
 	return !t->is_view;
 }
 
-/* What has the old names has to go before others take them. */
+/* Drops the views, indexes and triggers that have the old names, before others reuse them. */
 static void drop_named(struct emit *m, const struct renaming *r)
 {
 	for (uint32_t i = 0; i < r->n; i++) {

@@ -23,8 +23,8 @@ static void put_view(struct emit *m, enum word word, struct slice name)
 	buf_done(&text);
 }
 
-/* This node may not know the newest definitions: so the leader tells the error, if it knows the
- * same ones. */
+/* Writes a statement that fails on the leader with error 1305. If the leader's schema is newer than
+ * this node's, the statement is planned again instead. */
 static void refuse_missing(struct emit *m, const char *begin, enum word word, struct slice name,
 			   const char *end)
 {

@@ -139,8 +139,8 @@ struct trigger_gen {
 	bool sets; /* some set columns of NEW */
 };
 
-/* Does it fire when the row has been written, though it is a BEFORE trigger? So do those that set
- * something, and all others of this event, which may read what was set. */
+/* Whether this BEFORE trigger must run after the row is written. That applies to all BEFORE
+ * triggers of an event once one of them sets NEW, since the others may read the new value. */
 static bool is_behind(const struct trigger_gen *a, const struct trigger *trigger)
 {
 	for (uint32_t i = 0; i < a->triggers_n; i++)
@@ -185,8 +185,8 @@ static void put_legacy(const struct trigger_gen *a, const struct trigger *trigge
 	m->plain = PLAIN_SQLITE;
 	trigger_put_body(m, a->c, a->t, trigger, stored);
 	m->plain = PLAIN_NONE;
-	/* What is not covered is SQLite's own, if SQLite will not miss a function in it when the
-	 * trigger fires. */
+	/* A body that the planner cannot translate is left to SQLite, unless it calls a function
+	 * that SQLite lacks. */
 	if (m->uncovered &&
 	    !define_is_plain(slice_of(trigger->sql.p + trigger->body->at, trigger->body->n))) {
 		m->uncovered = false;
@@ -371,8 +371,8 @@ static void put_drop(struct emit *m, struct slice name)
 	end_statement(m);
 }
 
-/* Makes the table's triggers in the order in which SQLite begins with the one that is to be first:
- * it takes the newest. `new`: one that is not there yet, by CREATE TRIGGER `x`. */
+/* Creates the table's triggers in reverse firing order, since SQLite fires the newest first. `new`
+ * is the one that CREATE TRIGGER `x` adds, or NULL. */
 static void put_all(const struct trigger_gen *a, const struct trigger *new, const struct ast *x)
 {
 	for (uint32_t i = 0; i < 2 * a->triggers_n && emit_ok(a->m); i++) {
@@ -391,7 +391,7 @@ static void put_all(const struct trigger_gen *a, const struct trigger *new, cons
 	}
 }
 
-/* It comes into being with the first table that numbers its rows. */
+/* Makes sure that sqlite_sequence exists. SQLite creates it with the first AUTOINCREMENT table. */
 static void put_sequence(struct emit *m, const struct catalog *c)
 {
 	for (uint32_t i = 0; i < c->tables_n; i++)

@@ -219,7 +219,7 @@ static bool changes(const struct ast *x)
 	return function_reads(x) || function_is_random(x);
 }
 
-/* Takes the value as it is now. Returns what stands for it. */
+/* Saves the expression's current value in sqlite_sequence. Returns a placeholder that reads it. */
 static struct slice keep(struct body *b, struct slice text)
 {
 	char number[24];
@@ -429,7 +429,7 @@ static void put_block(struct body *b, const struct ast *block, struct slice when
 
 	for (const struct ast *x = block->first; x; x = x->next)
 		put_statement(b, x, when);
-	/* Its own variables are no more; what it has set of NEW stays. */
+	/* The block's variables go out of scope; its assignments to NEW remain. */
 	uint32_t n = outside;
 	for (uint32_t i = outside; i < b->locals_n; i++)
 		if (!b->locals[i].name.p)

@@ -95,7 +95,7 @@ static bool is_generated(const struct my_table *t, const struct ast *name)
 	return i != UINT32_MAX && t->columns[i].flags & (MY_STORED | MY_VIRTUAL);
 }
 
-/* What goes into such a key may be written into queries, too: spelling_row. */
+/* Whether the column is in a unique key for which spelling_row() may repeat its new value. */
 static bool is_spelled(const struct my_table *t, uint32_t column)
 {
 	for (uint32_t i = 0; i < t->keys_n && spelling_checks(t); i++)

@@ -64,7 +64,7 @@ static void put_parents(struct emit *m, const struct catalog *c, const struct in
 	}
 }
 
-/* Why IGNORE leaves rows out. SQLite does not tell, so it is the likeliest reason. */
+/* Guesses the warning number for rows that IGNORE skips, since SQLite gives no reason. */
 static unsigned skip_reason(const struct insert *in)
 {
 	const struct my_table *t = in->table;
@@ -78,7 +78,7 @@ static unsigned skip_reason(const struct insert *in)
 	return t->foreigns_n ? 1452 : 4025;
 }
 
-/* How many rows IGNORE leaves out of a query's is not known. */
+/* Chooses the info string. INSERT IGNORE … SELECT gets none, since its skips are not counted. */
 static void tell_rows(struct emit *m, const struct insert *in, const struct ast *rows)
 {
 	const struct ast *x = in->x;

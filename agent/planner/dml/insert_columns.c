@@ -276,7 +276,7 @@ void insert_choose_columns(struct emit *m, struct insert *in)
 	for (uint32_t i = 0; i < in->listed_n; i++)
 		if (in->columns[i] == numbered)
 			in->numbered = i;
-	/* SQLite numbers its rows by a whole key also if the definition does not ask for it. */
+	/* SQLite generates values for an integer primary key even without AUTO_INCREMENT. */
 	bool numbers = in->numbers && is_left_open(in, rows, define_rowid(in->table));
 	m->d->ids = numbered != UINT32_MAX || numbers ? IDS_NUMBERED : IDS_NONE;
 	add_defaults(m, in);

@@ -1,9 +1,7 @@
-/* What REPLACE removes.
- *
- * SQLite removes the rows whose keys the new ones have, but fires no trigger for it, and lets go of
- * a row that others refer to if the new one has its key. So where somebody would notice, a DELETE
- * of these rows stands before the INSERT. So it does in a trigger, where SQLite would use the
- * conflict policy of the outer statement. */
+/* Deletes the rows that REPLACE replaces. SQLite deletes conflicting rows itself, but fires no
+ * DELETE trigger, and lets a referenced row go if the new row has the same key. Where that would be
+ * visible, an explicit DELETE precedes the INSERT. The same is done in a trigger, where SQLite
+ * would use the outer statement's conflict policy. */
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
@@ -52,7 +50,7 @@ bool replace_deletes(struct emit *m, const struct catalog *c, const struct inser
 		(!in->table->foreigns_n && replace_is_restricted(c, in->table)));
 }
 
-/* Can new rows meet others in this key? */
+/* Whether it is a unique key for which the new rows have known values that can conflict. */
 static bool is_met(const struct insert *in, const struct my_key *key)
 {
 	if (key->kind != MY_PRIMARY && key->kind != MY_UNIQUE)

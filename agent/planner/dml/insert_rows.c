@@ -124,7 +124,7 @@ static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint
 		emit_wrap(m, start, "my_id(", ")");
 }
 
-/* Of a = x in SET it is x. */
+/* Returns the x of `a = x` in INSERT … SET; any other node as it is. */
 static const struct ast *value_of(const struct ast *x)
 {
 	return x->kind == AST_ASSIGN && x->first->kind == AST_COLUMN ? x->first->next : x;
@@ -210,7 +210,7 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 	}
 	if (in->spelled && *between == ',')
 		last = insert_put_spelled(m, in, start, "(");
-	/* Any value of the row can carry them. */
+	/* The checks can wrap any value of the row, so use the last one. */
 	if (in->checks && last && !in->late_n)
 		check_put(m, in->table, last);
 	m->scope = NULL;
@@ -300,8 +300,8 @@ bool insert_offers_ids(struct emit *m, const struct insert *in, const struct ast
 	return given && numbered;
 }
 
-/* The client is told the first number that the table gives. Where rows before it have their own, a
- * new statement begins with this row; 0: none does. */
+/* Returns the first row, from 1, that gets a generated id; 0: none, or the INSERT cannot be split.
+ * The client is told that id, so after rows with explicit ids a new statement starts there. */
 static uint32_t first_numbered_row(struct emit *m, const struct insert *in, const struct ast *rows)
 {
 	uint32_t row = 1;

@@ -23,7 +23,7 @@ static bool is_in_from(const struct ast *x, struct slice name)
 	return false;
 }
 
-/* `within` a subquery, a name without a table is taken for one of its own. */
+/* Whether the column is from the SELECT's tables. `within` a subquery, it must be qualified. */
 static bool is_of_source(const struct insert *in, const struct ast *from, const struct ast *column,
 			 bool within)
 {
@@ -33,7 +33,7 @@ static bool is_of_source(const struct insert *in, const struct ast *from, const 
 	return !scope_same_table(in->table->name, table) && is_in_from(from, table);
 }
 
-/* Behind the last item. Its name must not be one that ORDER BY means. */
+/* Appends a select item, under an alias that ORDER BY cannot refer to. */
 static void add_item(struct emit *m, struct ast *items, const struct ast *column)
 {
 	struct ast *item = emit_memory(m, 2 * sizeof *item), **last = &items->first;

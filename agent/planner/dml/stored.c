@@ -320,8 +320,8 @@ const struct term *stored_description(struct emit *m, const struct stored_column
 	return term_text(m, emit_take(m, at));
 }
 
-/* SQLite calculates what names no column before it looks for rows. A later assignment can repeat
- * the value in a subquery, where only a qualified name is safe. */
+/* Returns a 0 that depends on the row, since SQLite evaluates constants before it finds any row. In
+ * an UPDATE it uses a qualified name, because a later assignment may copy it into a subquery. */
 static const struct term *zero_of_row(struct emit *m)
 {
 	const struct scope_table *t = m->scope ? m->scope->tables : NULL;
@@ -393,7 +393,7 @@ struct slice stored_conform(struct emit *m, struct slice value, const struct my_
 		m, TERM(m, "my_store(%,%,%,1)", value, to, term_text(m, full_name(m, t, column))));
 }
 
-/* Is the literal one that an UPDATE refuses or cuts if it finds a row? */
+/* Whether the literal is invalid or truncated, and that must be reported only if a row matches. */
 static bool is_late(struct emit *m, struct value in, bool number, const struct my_column *column)
 {
 	struct stored_fault fault = {0};

@@ -134,8 +134,8 @@ static bool keeps_parents(const struct changed *c)
 	return true;
 }
 
-/* @n := @n + 1 counts the rows in their order, for which SQLite's UPDATE has no regard: the new
- * values are made first. */
+/* Computes all new values first, in the order of the rows, and then updates. SQLite's UPDATE
+ * ignores that order, on which @n := @n + 1 depends. */
 static void update_in_order(struct emit *m, const struct ast *x, const struct catalog_table *t,
 			    const struct changed *row, struct scope *scope)
 {

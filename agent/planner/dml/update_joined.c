@@ -160,8 +160,8 @@ static bool names_changed(struct emit *m, const struct ast *x, const struct ast 
 	return false;
 }
 
-/* What is written for `t` must not depend on what was changed in `before`
- * already. */
+/* Whether the join, the WHERE or the new values of `t` read a column that the statement sets in
+ * `before`. */
 static bool depends(struct emit *m, const struct ast *x, struct scope *scope,
 		    const struct scope_table *t, const struct scope_table *before)
 {
@@ -587,8 +587,8 @@ static bool delete_queued(struct emit *m, const struct ast *x, const struct upda
 	return true;
 }
 
-/* What the first DELETE takes away is missing when the next one looks for its
- * rows, so my_keep() remembers them all (agent/store/functions/functions.h). */
+/* The first DELETE could change what the join finds for the next. So it saves the rowids of the
+ * other tables with my_keep() (agent/store/functions/functions.h). */
 void joined_delete(struct emit *m, const struct ast *x)
 {
 	struct update_targets t = {.n = 0};

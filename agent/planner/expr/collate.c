@@ -428,7 +428,7 @@ static bool unite_bytes(struct emit *m, const struct ast *call, struct operands 
 	return bytes;
 }
 
-/* Does i keep its dot as a capital, and I stay without one? */
+/* Whether the collation has Turkish case rules: i pairs with İ, and ı with I. */
 static bool has_turkish_case(struct typed t)
 {
 	const struct my_collation *c =

@@ -181,8 +181,8 @@ static void times_as_strings(struct emit *m, struct typed *left, struct operands
 
 /* --- BETWEEN and IN --- */
 
-/* What `left` and all of these are compared as: like `left`, unless one is a column that holds more
- * of a date and time; with `numbers`, one number makes numbers of all strings. */
+/* The common type for comparing `left` with the list: that of `left`, or of the most precise date
+ * or time column. With `numbers`, a string `left` and any number in the list give DOUBLE. */
 static struct typed shared(struct emit *m, struct typed left, struct operands list, bool numbers)
 {
 	struct typed all = left;
@@ -215,8 +215,8 @@ static unsigned way_bit(struct typed left, struct typed right)
 	return typed_is_null(right) ? 0 : 1u << compare_way(left, right);
 }
 
-/* What the left side is compared with: the first operand that is not NULL, with the collation that
- * goes before all. */
+/* Combines list items into the type that the left side is compared with: that of the first one that
+ * is not NULL, with the collation that takes precedence. */
 static struct typed deciding(struct typed first, struct typed next)
 {
 	if (typed_is_text(first))
@@ -316,8 +316,8 @@ static bool is_blank(const struct ast *x)
 	return x->kind == AST_TEXT && n == x->text.n;
 }
 
-/* left IN (…) with those of the list that are compared in one of these ways, which are bits; NULL
- * goes with all. *ret_ways gets the ways that the list has. */
+/* Builds `left IN (…)` from the items whose way of comparison is in the bit set `ways`, and any
+ * NULLs. *ret_ways gets the ways of all items. */
 static const struct term *in_part(struct emit *m, struct typed left, struct operands list,
 				  unsigned ways, unsigned *ret_ways)
 {

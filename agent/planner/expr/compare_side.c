@@ -265,7 +265,7 @@ static const struct term *literal_moment(struct emit *m, const struct ast *x, st
 	}
 	if (!ok && (number || form == 't'))
 		return NULL;
-	/* What is no date is 0000-00-00 to a date. */
+	/* Compared with a date, an invalid string counts as 0000-00-00. */
 	if (!ok)
 		v = (struct moment){.date = true};
 	else if (with.utc)
@@ -369,7 +369,7 @@ bool compare_holds_moments(struct typed t)
 	return t.column && t.plain && my_type_moment(t.type);
 }
 
-/* Of two columns, the other one gets the form of that which holds more. */
+/* Whether date or time column `t` is at least as precise as `with`, which is then converted. */
 bool compare_holds_more(struct typed t, struct typed with)
 {
 	if (t.utc != with.utc) /* the other one is converted in any case */

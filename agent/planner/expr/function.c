@@ -29,8 +29,8 @@ static bool has_column(const struct ast *x)
 	return false;
 }
 
-/* From here on the call is what it has become: a CALL without a name. So a parameter that is not in
- * there is none of the statement's. */
+/* Replaces the call in the tree by `written`, under a CALL without a name, and resolves that.
+ * Parameters that `written` does not use are no longer part of the statement. */
 static struct typed become(struct emit *m, const struct ast *x, struct ast *written)
 {
 	struct ast *call = (struct ast *)x;
@@ -54,7 +54,7 @@ static bool as_expression(struct emit *m, const struct ast *x, const struct ast 
 	return true;
 }
 
-/* What the session has got for this call; false: nothing yet. */
+/* Replaces the call by the result that the session computed for it. false: there is none yet. */
 static bool as_result(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	/* Results are known by their offsets in the statement's own text. */

@@ -60,7 +60,7 @@ struct body_var {
 	bool ended;	/* its block has ended, so the name is no variable */
 };
 
-/* What follows behind the end of a block. */
+/* The continuation: the statements that run after the current block ends. */
 struct rest {
 	const struct ast *next;
 	const struct rest *outer;
@@ -236,7 +236,7 @@ struct assigning {
 	bool failed;
 };
 
-/* Takes the nodes of x from *room. false: they are more. */
+/* Subtracts the number of nodes in x from *room. Returns false if there are too many. */
 static bool fits(const struct ast *x, unsigned *room)
 {
 	bool ok = (*room)-- > 0;
@@ -313,7 +313,7 @@ static struct ast *declare(struct turning *a, const struct ast *x, const struct 
 		struct body_var *k = emit_memory(a->m, sizeof *k);
 		struct ast *null = node(a->m, AST_NULL, a->call, NULL);
 		if (!k || !null || find(names, name->text))
-			return NULL; /* the other one would be hidden for ever */
+			return NULL; /* it would shadow a variable beyond the block's end */
 		if (type->next) {
 			assign(a, &all, name->text, type, copy(a, type->next, names));
 			continue;
@@ -516,9 +516,9 @@ bool function_gets_groups(const struct ast *x)
 	return any;
 }
 
-/* An argument that stands several times in the body, and is more than a name or a number: copies of
- * copies would have no end in f(f(f(…))), and RAND() several values. So it gets a row; but SQLite
- * takes no SUM() there. */
+/* Whether to evaluate an argument once, as a column of a subquery: it is used repeatedly and is not
+ * trivial. Copies would grow exponentially in f(f(f(…))), and RAND() would differ among them. But
+ * SQLite allows no outer SUM() in such a subquery. */
 static bool needs_row(struct turning *a, const struct body_var *k)
 {
 	const struct ast *x = k->value;

@@ -33,8 +33,8 @@ static bool varies(const struct ast *x)
 
 /* --- names --- */
 
-/* What an alias stands for. Its own names are not aliases again, but for those that a subquery in
- * the select list knows. */
+/* Resolves the expression of a select alias. Names in it do not refer to aliases, except to the
+ * earlier ones that a subquery in the select list can see. */
 static struct typed item_of(struct emit *m, const struct scope_item *item, const struct ast *name)
 {
 	const struct scope *outer = m->scope;

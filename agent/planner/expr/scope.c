@@ -16,8 +16,8 @@ bool scope_uses_name(const struct ast *x, struct slice name)
 	return false;
 }
 
-/* What is known of a column's values. Those of a DECIMAL under SQLite's rules are numbers, too, as
- * a rule, and are shown with at least its digits. */
+/* The type that a column's values can be assumed to have. Under SQLite's rules a DECIMAL usually
+ * holds numbers too, which are shown with at least the declared scale. */
 static struct my_type known_type(const struct my_column *c)
 {
 	struct my_type declared = c->type;

@@ -25,7 +25,7 @@ static bool names_others(struct emit *m, const struct ast *x)
 	return false;
 }
 
-/* Has it nothing but bounds of the column? Then hardly a row of the walk is tried in vain. */
+/* Whether the condition only bounds the column, so that nearly every row of the walk matches. */
 static bool only_bounds(struct emit *m, const struct range_key *k, const struct ast *x)
 {
 	if (x->kind == AST_OP && x->word == W_AND) {
@@ -38,8 +38,8 @@ static bool only_bounds(struct emit *m, const struct range_key *k, const struct 
 	return b.least || b.most;
 }
 
-/* Is `by` a column of the first table, and does each of its rows that WHERE lets pass give one of
- * the statement's at least? */
+/* Whether `by` is a column of the first table that a walk can serve, and each row of that table
+ * that passes WHERE yields at least one result row. */
 static bool find_key(struct emit *m, const struct ast *x, const struct ast *by, struct first *f)
 {
 	const struct ast *from = ast_find(x, AST_FROM), *where = ast_find(x, AST_WHERE);

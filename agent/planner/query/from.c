@@ -7,7 +7,7 @@
 #include "agent/planner/routine/compile.h"
 #include "agent/planner/show/schema.h"
 
-/* A part of FROM: some tables, and with USING the columns that are seen of them. */
+/* A subtree of FROM: its SQL, its tables, and the columns that are visible after USING. */
 struct from_part {
 	const struct term *term;
 	struct scope_table *first; /* and all behind it */
@@ -36,7 +36,7 @@ static void see_all(struct from *f, struct from_part *p)
 		p->seen[p->seen_n++] = (struct scope_seen){t, &t->columns[i]};
 }
 
-/* Behind an outer join, no column is without NULL. */
+/* Makes a table's columns nullable, for the optional side of an outer join. */
 static void make_optional(struct from *f, struct scope_table *t)
 {
 	struct scope_column *columns = emit_memory(f->m, t->columns_n * sizeof *columns);

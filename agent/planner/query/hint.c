@@ -91,7 +91,7 @@ struct choice {
 	bool ordered; /* one of `keys` has its rows in the order of ORDER BY */
 };
 
-/* A key that uses no bounds but another one's is no alternative to it. */
+/* Adds a candidate key, and drops any whose bounds are a subset of another key's. */
 static void add_key(struct choice *c, struct reach r)
 {
 	uint32_t n = 0;

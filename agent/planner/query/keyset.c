@@ -88,7 +88,7 @@ static const struct term *bound_of(struct keyset *k)
 	if (k->n == 1)
 		return compare_pair(m, k->up ? S_GE : S_LE, column, resolve_raw(m, k->values[0]))
 			.term;
-	/* No string comes before all others, since they are padded. */
+	/* With padding, no string is the smallest, so there is no bound that lets all rows pass. */
 	return my_type_text(column.type) || column.keyed ? NULL : by_params(k, column);
 }
 

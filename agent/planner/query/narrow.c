@@ -66,7 +66,8 @@ static bool repeats(const struct ast *x)
 	return !x || (x->n <= REPEATED_BYTES_MAX && !function_is_random(x) && !function_reads(x));
 }
 
-/* How far in UTC the rows reach that may be among the first `rows` by local time. */
+/* A condition on the stored UTC value that keeps all rows that may be among the first `rows` in
+ * local time. */
 static const struct term *local_reach(struct select *s, struct base c, bool last,
 				      const struct term *test, const struct term *rows)
 {

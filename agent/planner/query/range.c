@@ -165,7 +165,7 @@ static struct range_bounds of_all(struct emit *m, const struct range_key *k, con
 	return all;
 }
 
-/* OR: the widest. Those of patterns have no such order: "a" reaches further than "ab". */
+/* OR: takes the widest bounds. LIKE prefixes cannot be combined so: "a" covers more than "ab". */
 static struct range_bounds of_any(struct emit *m, const struct range_key *k, const struct ast *x)
 {
 	struct range_bounds all = range_bounds_of(m, k, x->first);
@@ -274,7 +274,7 @@ const struct term *range_walk(struct emit *m, const struct range_key *k, const c
 		    wanted ? TERM(m, ",%", wanted) : NULL);
 }
 
-/* An end that no bound gives must not make SQLite expect fewer rows. */
+/* Tests one end of the range. A missing end is marked as always true, for SQLite's estimates. */
 static const struct term *end(struct emit *m, const struct range_key *k, const char *is,
 			      const struct term *value)
 {

@@ -115,7 +115,7 @@ static const struct term *searched(struct select *s, const struct ast *where, bo
 	const struct term *test = first_where(m, &s->scope, &s->first, where);
 	s->scope.semijoin = NULL;
 	test = both(m, both(m, test, hint_joins(s, b)), keyset_bound(s, b));
-	if (m->warns || m->d->deferred_n || m->wanted) /* evaluating it again would show */
+	if (m->warns || m->d->deferred_n || m->wanted) /* it must be evaluated only once */
 		return test;
 	test = both(m, both(m, test, semijoin.implied), semijoin_inner(s, b));
 	if (from_warns)

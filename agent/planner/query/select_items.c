@@ -229,8 +229,8 @@ static const char *collation_of_item(const struct select *s, struct typed t,
 	return collate_order(compared);
 }
 
-/* HAVING COUNT(*) > 0 makes one group of all rows, and so does ORDER BY COUNT(*), which SQLite
- * wants to be told by an item. */
+/* Whether only HAVING or ORDER BY has aggregates. They make one group of all rows, but SQLite needs
+ * an aggregate among the items for that. */
 static bool only_having_groups(const struct select *s)
 {
 	return !ast_find(s->x, AST_GROUP) && outer_is_grouped(s) &&

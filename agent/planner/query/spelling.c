@@ -214,7 +214,7 @@ static const struct term *value_of(struct emit *m, const struct my_column *c, st
 			 : term_word(m, "NULL");
 }
 
-/* The value as another row with the same key has it. */
+/* Returns SQL for the value as it is spelled in an existing row with an equal key, if any. */
 static struct slice spelled(struct emit *m, const struct my_table *t, const struct my_key *key,
 			    const struct my_column *c, const struct slice *values, struct slice own,
 			    struct slice alias)
@@ -236,7 +236,7 @@ static struct slice spelled(struct emit *m, const struct my_table *t, const stru
 			       arguments_of(m, (struct spelling_place){t, c}), own, row, others));
 }
 
-/* A key of which one column changes: its strings are looked at, too. */
+/* If any column of a unique key changes, adds its unchanged string columns to `were` too. */
 static void take_parts(struct emit *m, const struct my_table *t, const struct my_key *key,
 		       struct slice *were, const struct slice *values, struct slice alias)
 {

@@ -133,8 +133,8 @@ static bool compares(const struct ast *compound)
 	return false;
 }
 
-/* SQLite sorts what a UNION returns, MySQL leaves each row where it came first, as SELECT DISTINCT
- * does in both. Returns the last of the parts to be written so; NULL: not this one. */
+/* SQLite's UNION sorts its rows, while MySQL keeps them in order of first appearance, as SELECT
+ * DISTINCT does. Returns the last branch to be written with DISTINCT instead, or NULL. */
 static const struct ast *last_distinct(const struct emit *m, const struct ast *compound)
 {
 	const struct ast *last = NULL;

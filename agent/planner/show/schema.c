@@ -186,7 +186,7 @@ static void put_all(struct schema_rows *r)
 void schema_write(struct schema_rows *r)
 {
 	struct emit *m = r->m;
-	/* The release has only SQLite's own. */
+	/* 0.1.0 nodes have only SQLite's collations. */
 	const char *folding = m->plain ? " COLLATE NOCASE AS " : " COLLATE my_ci AS ";
 
 	r->wanted |= 1; /* for COUNT(*), and for select_outer.c */

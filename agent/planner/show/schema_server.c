@@ -20,7 +20,7 @@ static void put_schema(struct schema_rows *r, const char *name,
 	schema_word(r, "NO");
 }
 
-/* Of more databases than can be read at once, the last ones' collations are not told. */
+/* Only the first DATABASES_MAX databases show their collation, since each needs its catalog. */
 void schema_schemata(struct schema_rows *r)
 {
 	const struct plan_session *s = r->m->c->session;

@@ -183,7 +183,7 @@ static void show_table(struct emit *m, const struct catalog *c, const struct cat
 	my_table_print(&numbered, form_of(m), &other);
 	unquote(m, &text);
 	unquote(m, &other);
-	/* They differ where the number belongs. */
+	/* The first difference is where AUTO_INCREMENT=n belongs. */
 	while (n < text.len && n < other.len && text.data[n] == other.data[n])
 		n++;
 	EMIT(m, "SELECT $t AS `Table`,", plain.name);

@@ -96,7 +96,7 @@ static void put_text(struct translation *t)
 	buf_done(&value);
 }
 
-/* "a" is a text for MySQL and a name for SQLite: a text where it is inserted, or compared with. */
+/* Guesses whether "a" is a string (MySQL) or a name (SQLite): a string if inserted or compared. */
 static bool means_text(const struct translation *t)
 {
 	struct lexeme next = lexer_peek(&t->l);
@@ -200,7 +200,7 @@ static void put_cast_type(struct translation *t, size_t at)
 	}
 }
 
-/* All of it but its last token, which is put and not taken. */
+/* Copies a CAST. Its closing parenthesis is written, but stays the current token. */
 static void put_cast(struct translation *t)
 {
 	unsigned depth = 0;
@@ -398,7 +398,7 @@ static bool take_command(struct translation *t)
 	return true;
 }
 
-/* What MySQL has, and SQLite would not even name. */
+/* Rejects MySQL statements for which SQLite would give only a syntax error. */
 static bool refuses(struct translation *t, const struct lexeme *second)
 {
 	static const char kinds[] = "TEMP TEMPORARY USER ROLE SERVER "

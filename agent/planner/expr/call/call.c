@@ -535,6 +535,6 @@ struct typed call_resolve(struct emit *m, const struct ast *x)
 		if (call_is(x, newer_calls[i].name))
 			return by_table(m, x, &newer_calls[i]);
 	if (!call_spatial(m, x, &t) && !call_lacks(m, x))
-		emit_uncovered_at(m, x); /* a group's, or one that is nobody's */
+		emit_uncovered_at(m, x); /* an aggregate, or an unknown function */
 	return t;
 }

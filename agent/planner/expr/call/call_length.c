@@ -73,7 +73,7 @@ static uint64_t length_of(const struct ast *x, const struct call_lengths *l, uin
 		return call_is(x, "MD5") ? 32 : call_is(x, "UUID") ? 36 : 40;
 	if (call_is(x, "REGEXP_REPLACE UNCOMPRESS"))
 		return PLAN_LENGTH_MAX;
-	/* No other makes more than eight characters of one: HEX does. */
+	/* Any other function expands a character to at most eight, as HEX does. */
 	return 8 * l->sum > usual && !call_is(x, "SHA2 PASSWORD") ? 8 * l->sum : usual;
 }
 

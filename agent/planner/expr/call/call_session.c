@@ -53,7 +53,7 @@ struct typed session_id(struct emit *m)
 	return whole_of(m, (int64_t)m->c->session->last_id, true);
 }
 
-/* LAST_INSERT_ID(x) is x, and what the client is told, or later calls in a query. */
+/* LAST_INSERT_ID(x) returns x. A write reports it to the client; a query saves it for later. */
 static struct typed given_id(struct emit *m, const struct ast *x)
 {
 	struct typed t = typed_of(MY_BIGINT);
