@@ -19,8 +19,8 @@ bool my_name_eq(struct slice a, struct slice b)
 	return strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
 }
 
-/* "utf8" is what "utf8mb3" was called. Returns the name's first part under which it is listed, and
- * moves *name behind it. */
+/* "utf8" is the old name of "utf8mb3". If *name begins with it, skips it and returns the new name;
+ * otherwise returns "". */
 static const char *first_part(struct slice *name)
 {
 	if (name->n >= 4 && strncasecmp((const char *)name->p, "utf8", 4) == 0 &&

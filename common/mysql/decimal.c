@@ -193,7 +193,7 @@ bool decimal_rescale(const struct decimal *a, int scale, enum decimal_rounding h
 	return finish(&d, ret);
 }
 
-/* Rounds what an operation gave, if it has too many digits behind the point. */
+/* Finishes an operation, rounding its result to at most DECIMAL_SCALE_MAX fractional digits. */
 static bool settle(struct decimal *d, struct decimal *ret)
 {
 	if (d->scale > DECIMAL_SCALE_MAX)
@@ -550,7 +550,7 @@ size_t decimal_key(const struct decimal *a, unsigned whole, unsigned scale, char
 {
 	struct decimal d = *a, less;
 	char text[DECIMAL_TEXT_MAX], *to = ret_text;
-	/* As many digits behind the point as the others, and more only if they count. */
+	/* Use `scale` fractional digits, and more only if they are not trailing zeros. */
 	if (d.scale < scale)
 		decimal_rescale(&d, (int)scale, DECIMAL_CUT, &d);
 	while (d.scale > scale && decimal_rescale(&d, (int)d.scale - 1, DECIMAL_CUT, &less) &&

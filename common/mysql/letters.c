@@ -246,7 +246,7 @@ void letters_fold_all(struct slice text, struct buf *b)
 	convert(text, b, letters_fold);
 }
 
-/* What two characters are compared by. Some count as two: the second one's is in *ret_second. */
+/* Returns a character's sort weight. If it counts as two, *ret_second gets the second weight. */
 static uint32_t weight(enum letters_order order, uint32_t c, uint32_t *ret_second)
 {
 	/* From À and à on: Ä and Å, Æ, Ð, Ö, Ü, ß */
@@ -303,7 +303,7 @@ void letters_fold_plain(enum letters_order order, struct slice text, struct buf 
 	}
 }
 
-/* A text that has ended goes on with blanks, or with nothing. */
+/* Takes the next weight. At the end of the text that is a space's with `pads`, and otherwise 0. */
 static uint32_t next_weight(enum letters_order order, bool pads, struct slice *text,
 			    uint32_t *second)
 {
@@ -333,7 +333,7 @@ int letters_compare_by(enum letters_order order, struct slice a, struct slice b)
 	bool pads = !(order & LETTERS_NO_PAD);
 
 	order &= ~(unsigned)LETTERS_NO_PAD;
-	/* What begins with the same ASCII needs no tables. */
+	/* Skip a common ASCII prefix, which needs no tables. */
 	while (i < n && (a.p[i] | b.p[i]) < 0x80 && upper_ascii(a.p[i]) == upper_ascii(b.p[i]))
 		i++;
 	a = slice_from(a, i);
@@ -347,7 +347,7 @@ int letters_compare_by(enum letters_order order, struct slice a, struct slice b)
 	return 0;
 }
 
-/* Behind its text, a place goes on with less or more than any character has. */
+/* Like next_weight(), but after its text a bound sorts below or above every character. */
 static int64_t next_of_place(enum letters_order order, bool pads, struct letters_place *p,
 			     uint32_t *second)
 {

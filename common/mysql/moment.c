@@ -109,7 +109,7 @@ int moment_week(const struct moment *m, unsigned mode, bool whole, int *ret_year
 	return (int)((day - moment_first_week(year, mode)) / 7) + 1;
 }
 
-/* The last n digits, and then the character. */
+/* Writes the last n digits of `value`, and then `after` unless it is 0. Returns the end. */
 static char *put_digits(char *to, int value, int n, char after)
 {
 	unsigned v = (unsigned)value;

@@ -72,8 +72,8 @@ bool moment_time_has_suffix(struct slice text);
 /* "2024-01-05 10:11:12.5" into MOMENT_TEXT_MAX bytes; the fraction has `digits` digits, or none if
  * that is 0. Returns the length. */
 size_t moment_text(const struct moment *m, char *ret_text);
-/* Makes it what a column would hold: 'd' a date, 's' a date and time, 't' a time, with `digits` of
- * the second; but nothing is lost: a date with a time keeps that, and so does the fraction. */
+/* Formats it like a column's value: 'd' a date, 's' a date and time, 't' a time, with `digits`
+ * fractional digits. It does not truncate: a nonzero time or a longer fraction is kept. */
 void moment_fit(struct moment *m, char form, int digits);
 /* Leaves the time. Days without a year and month become hours. */
 void moment_drop_date(struct moment *m);

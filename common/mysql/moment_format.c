@@ -154,7 +154,7 @@ static bool number(struct format_parser *s, int digits, int most, int *ret)
 	return n > 0 && v <= most;
 }
 
-/* A word that is a name's first `length` letters, or all of them, or begins only this name. */
+/* Reads one of `names`, cut to `length` letters unless that is 0, or an unambiguous prefix. */
 static bool name(struct format_parser *s, const char *const *names, int n, size_t length, int *ret)
 {
 	size_t word = 0;
@@ -305,7 +305,7 @@ static void skip_kind(struct format_parser *s, char kind)
 		s->p++;
 }
 
-/* Puts together what was told of the day in other ways than by its number. */
+/* Applies AM or PM, and computes the date from a day of the year or from a week and weekday. */
 static bool settle(struct format_parser *s)
 {
 	struct moment first = {.date = true, .month = 1, .day = 1};
@@ -384,7 +384,7 @@ static size_t put_element(const struct moment *m, struct slice format, struct bu
 	const char *month = m->month ? moment_month_name(m->month) : "00";
 	const char *day = m->date ? moment_weekday_name(moment_weekday(m)) : "00";
 	bool late = m->hour >= 12;
-	/* Each stands before those that it begins with. */
+	/* Longer names come before their prefixes, since the first match counts. */
 	const struct {
 		const char *names[2], *text;
 		int number, width;

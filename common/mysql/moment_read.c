@@ -163,7 +163,7 @@ static bool read_local(struct slice text, unsigned rules, struct moment *ret)
 	m.month = take_part(&r, 2);
 	if (!skip_separator(&r))
 		return false;
-	m.day = take_part(&r, 4); /* of 02/01/2020 it is not the 20th */
+	m.day = take_part(&r, 4); /* so that 02/01/2020 is not read as the 20th */
 	const uint8_t *end_of_date = r.p;
 	skip_blanks(&r);
 	if (r.p == end_of_date && r.p < r.end && (*r.p | 0x20) == 't')
@@ -451,7 +451,7 @@ static bool read_number(struct slice text, unsigned rules, struct moment *ret)
 {
 	bool negative = slice_take(&text, "-");
 	struct moment_reader r = {text.p, text.p + text.n, rules, false};
-	const int64_t too_long = 8399999; /* for a time, and it is no date either */
+	const int64_t too_long = 8399999; /* invalid both as a time and as a date */
 	int64_t whole = digits_ahead(&r) > 18 ? too_long : number_read_int(text);
 	bool time = rules & MOMENT_TIME && whole < 10000000000;
 	struct moment m;

@@ -91,7 +91,7 @@ int64_t number_read_int(struct slice text)
 	return (int64_t)v;
 }
 
-/* The fewest digits that make the same number, and the place of the point behind the first. */
+/* Writes the fewest significant digits that read back as `v`, and its decimal exponent. */
 static size_t shortest(double v, char *ret_digits, int *ret_exponent)
 {
 	char text[40];
@@ -229,6 +229,6 @@ size_t number_order(struct slice text, uint8_t *ret_key)
 	ret_key[0] = 0;
 	for (size_t i = 1; i < n; i++)
 		ret_key[i] = (uint8_t)~ret_key[i];
-	ret_key[n] = 0xff; /* of two that begin alike, the longer one is the lesser */
+	ret_key[n] = 0xff; /* so that -1.25 sorts before its prefix -1.2 */
 	return n + 1;
 }

@@ -28,14 +28,14 @@ size_t number_in_base(uint64_t v, unsigned base, char *ret_text);
 /* Reads digits of that base, after a sign; *ret_negative tells of it. Too many give UINT64_MAX. */
 uint64_t number_from_base(struct slice text, unsigned base, bool *ret_negative);
 
-/* Whole numbers from 2^63 on, which SQLite's integers lack, are eight bytes there, the highest
- * first: so they sort behind all others, by SQLite's own rules, and no digits look like them. */
+/* Integers from 2^63 on do not fit SQLite's, and are stored as big-endian blobs of eight bytes. So
+ * SQLite sorts them after all other numbers, and they cannot be mistaken for a string of digits. */
 #define NUMBER_LARGE_BYTES 8
 bool number_read_large(struct slice bytes, uint64_t *ret); /* false: these are other bytes */
 void number_write_large(uint64_t v, uint8_t *ret_bytes);
 
-/* Bytes that sort as the numbers do of which number_text and decimal_text write the text, which
- * must end with a NUL. Equal numbers have the same. Returns the length. */
+/* Writes a key that sorts in numeric order, for NUL-terminated output of number_text or
+ * decimal_text. Equal numbers get equal keys. Returns the key's length. */
 #define NUMBER_ORDER_MAX 128
 size_t number_order(struct slice text, uint8_t *ret_key);
 

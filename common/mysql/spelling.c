@@ -3,7 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Both cases of letters that have no accents, and letters of ASCII that hardly ever do. */
+/* The letters that the hash counts: ones that never, or in ASCII rarely, have accents. */
 static const char *const pairs[][2] = {{"т", "Т"}, {"н", "Н"}, {"р", "Р"}, {"в", "В"},
 				       {"л", "Л"}, {"с", "С"}, {"τ", "Τ"}, {"ν", "Ν"}};
 static const char ascii[] = "mpbv";
@@ -36,7 +36,7 @@ void spelling_put_number(enum letters_order order, const char *x, struct buf *sq
 			   (unsigned long long)by, x, x, ascii[i]);
 }
 
-/* What the character adds to the number beside the length. All of `pairs` have two bytes. */
+/* What a character adds to the hash besides its length. All letters in `pairs` have two bytes. */
 static int64_t count_of(struct slice character)
 {
 	int64_t by = FIRST_COUNT;

@@ -8,12 +8,12 @@
 
 /* Each writes SQL. `x`: a column or a parameter. */
 
-/* Is the text not plain? */
+/* Whether the string has non-ASCII characters or trailing spaces. */
 void spelling_put_is_other(const char *x, struct buf *sql);
-/* A number that all texts have in common that are equal, and few others: how many letters there
- * are, and how often those that have no accents in the common languages. */
+/* A hash that is the same for strings that are equal in the collation, and for few others. It
+ * combines the length with the counts of some letters that have no accents in common languages. */
 void spelling_put_number(enum letters_order order, const char *x, struct buf *sql);
-/* The same number of a text at hand. */
+/* Computes the same hash in C. */
 int64_t spelling_number(enum letters_order order, struct slice text);
 
 #endif

@@ -19,8 +19,8 @@ struct stored_fault {
 	size_t at;	  /* 1366, "string": the first byte that is wrong */
 };
 
-/* Which characters a column of texts takes; each has those behind it. Other character sets than
- * these take all, since what they have is known to iconv only, which may differ among the nodes. */
+/* The characters that a text column accepts; each set includes the later ones. Other character sets
+ * accept everything, since only iconv knows their contents, and it may differ among nodes. */
 enum stored_letters { STORED_ALL, STORED_UTF8MB3, STORED_LATIN1, STORED_ASCII };
 enum stored_letters stored_letters_of(const struct my_type *type);
 bool stored_takes(const struct my_type *type, struct slice text); /* all of its characters */

@@ -10,7 +10,7 @@
 #define STAMP_FIRST "1970-01-01 00:00:01"
 #define STAMP_LAST "2038-01-19 03:14:07"
 
-/* Reading is lenient, but in a column nothing may stand behind a date or time. */
+/* Whether nothing follows the date or time. The parser allows extra text, but a column does not. */
 static bool is_clean(struct slice text)
 {
 	unsigned numbers = 0, letters = 0;
@@ -81,7 +81,7 @@ static bool read_date(struct value in, bool number, const struct my_type *t, con
 	return true;
 }
 
-/* 2024-02-29, of which a time would be read, too */
+/* Whether it looks like a date alone, such as 2024-02-29, which would also parse as a time. */
 static bool is_date(struct slice text)
 {
 	const uint8_t *dash = text.n > 1 ? memchr(text.p + 1, '-', text.n - 1) : NULL;

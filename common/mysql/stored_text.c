@@ -86,7 +86,7 @@ static size_t without_blanks(struct slice s)
 	return s.n;
 }
 
-/* Blanks at the end may go without a word. */
+/* Truncates to n bytes. That is error 1406, unless only trailing spaces are lost. */
 static struct slice cut(struct slice text, size_t n, struct stored_fault *f)
 {
 	if (without_blanks(text) > n)

@@ -20,18 +20,18 @@
 #define TEMPORARY_NUMBER_AT (TEMPORARY_CONNECTION_AT + 9)
 #define TEMPORARY_NAME_AT (TEMPORARY_NUMBER_AT + 7)
 
-/* The name, behind all that, of a table that stands for locks
- * (agent/store/schema/held.h). No client can give it. */
+/* The name, after the prefix and numbers, of a table that represents table locks
+ * (agent/store/schema/held.h). No client can use this name. */
 #define TEMPORARY_LOCK " lock"
 
-/* Is the table, or what belongs to it, one of them? Regardless of case. */
+/* Whether the name is that of a temporary table, or of its index or trigger. Ignores case. */
 bool temporary_is(struct slice name);
 bool temporary_is_lock(struct slice name);
-/* Does a definition (agent/store/run/define.h) concern nothing else? Also true for the
- * statements that replicate statistics (analyze.h) or create a merge's bookkeeping, which are to
- * disturb no client either. */
+/* Whether a schema change (agent/store/run/define.h) affects only temporary tables. Also true for
+ * the statements that replicate statistics (analyze.h) or create a merge's bookkeeping, which must
+ * not disturb clients either. */
 bool temporary_is_defined(struct slice sql);
-/* Does it make such locks, or end them? */
+/* Whether the statement creates or drops a TEMPORARY_LOCK table. */
 bool temporary_locks(struct slice sql);
 /* The name that the client gave it; other names as they are. */
 struct slice temporary_shown(struct slice name);

@@ -262,8 +262,8 @@ void text_natural_key(struct slice text, struct buf *b)
 		}
 		while (at + 1 < end && text.p[at] == '0')
 			at++;
-		/* A 9 stands for nine digits more; behind three of them, the length has a length.
-		 */
+		/* Prefix the digit count less one, with a 9 for each nine; from 27 on, with its
+		 * length. */
 		size_t more = end - at - 1;
 		if (more < 27)
 			buf_printf(b, "%.*s%zu", (int)(more / 9), "99", more % 9);
@@ -315,8 +315,8 @@ static uint32_t take(struct slice *s, bool fold)
 	return fold ? letters_fold(c) : c;
 }
 
-/* Goes back to the last % only, with one character more behind it: an earlier one could not do
- * better. */
+/* After a mismatch, backtracks only to the last % and lets it match one more character. Retrying an
+ * earlier % could find nothing more. */
 int text_like(struct slice text, struct slice pattern, uint32_t escape, enum weights w)
 {
 	struct slice retry_text = {0}, retry_pattern = {0};

@@ -97,7 +97,7 @@ static void read_rule(const char *p, struct zone *z)
 	z->has_summer = take_switch(&p, &z->begin) && take_switch(&p, &z->end);
 }
 
-/* When a switch takes place in a year, on the clocks of before. */
+/* The local time of a daylight saving transition in that year, by the offset before it. */
 static int64_t second_of(const struct switch_day *s, int year)
 {
 	struct moment m = {.date = true, .year = year, .month = s->month, .day = 1};
@@ -232,7 +232,7 @@ struct zone *zone_find(struct slice name)
 	}
 	if (!zone_needs_file(name))
 		return fixed(0);
-	/* Names have no way out of the directory. */
+	/* Allow no dots or absolute paths, so that a name cannot escape the directory. */
 	for (const char *p = text; *p; p++)
 		if (!isalnum((unsigned char)*p) && !strchr("_+-/", *p))
 			return NULL;
@@ -274,7 +274,7 @@ int64_t zone_skip_gap(const struct zone *z, int64_t local)
 
 int64_t zone_to_utc(const struct zone *z, int64_t local)
 {
-	/* The offset a day earlier is the one of before a switch, if there is one. */
+	/* The offsets on both sides of a nearby transition, if there is one. */
 	int32_t before = zone_offset(z, local - 86400), after = zone_offset(z, local + 86400);
 
 	if (zone_offset(z, local - before) == before)

@@ -23,7 +23,7 @@ static const uint8_t classes[256] = {
 	[0x80 ... 0xff] = NAME,
 };
 
-/* The byte `i` places on, 0 behind the end. */
+/* Returns the byte i positions ahead, or 0 past the end. */
 static uint8_t ahead(const struct my_lexer *s, size_t i)
 {
 	return (size_t)(s->end - s->p) > i ? s->p[i] : 0;
@@ -281,7 +281,7 @@ static enum word symbol(struct my_lexer *s)
 {
 	uint8_t c = *s->p;
 	size_t left = (size_t)(s->end - s->p);
-	/* Only before one of these there is more to it. */
+	/* The symbols in the table all have one of these as their second character. */
 	bool longer = left > 1 && memchr("=<>|&", s->p[1], 5);
 
 	for (size_t i = 0; longer && i < sizeof symbols / sizeof symbols[0]; i++) {

@@ -95,7 +95,7 @@ void parse_wrong(struct parser *p)
 {
 	if (p->rc)
 		return;
-	/* MySQL tells of a comma by what follows it. */
+	/* At an unexpected comma, MySQL quotes the text after it. */
 	uint32_t at = p->tok.at + (p->tok.word == S_COMMA);
 	struct slice text = near_of(p, p->s.begin + at);
 	err_set(p->e, ERR_INVALID,

@@ -135,7 +135,7 @@ static struct ast *database(struct parser *p, enum ast_kind kind, unsigned flags
 	return parse_end(p, &b);
 }
 
-/* Goes on behind `first`. */
+/* Skips the rest of a statement whose first word, `first`, was taken, and returns an AST_OTHER. */
 static struct ast *other_of(struct parser *p, enum word first)
 {
 	struct builder b = parse_begin(p, AST_OTHER);

@@ -154,9 +154,9 @@ static bool ends_with_interval(const struct ast *n)
 	       n->first->next->kind == AST_INTERVAL;
 }
 
-/* Goes on behind `left` with operators from `least` to `most`. After one of them only those follow
- * that bind no more: "a IS NULL + 1" is an error. What INTERVAL was added to is as good
- * as in parentheses: "a + INTERVAL 1 DAY * 2". */
+/* Parses the operators after `left` whose precedence is from `least` to `most`. None may bind
+ * tighter than the one before it, so "a IS NULL + 1" is an error. A sum that ends with an INTERVAL
+ * counts as parenthesized: "a + INTERVAL 1 DAY * 2". */
 static struct ast *operators(struct parser *p, struct ast *left, enum level least, enum level most)
 {
 	for (;;) {

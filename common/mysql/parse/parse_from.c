@@ -274,9 +274,9 @@ static struct ast *condition(struct parser *p)
 	return parse_end(p, &b);
 }
 
-/* a JOIN b JOIN c ON …: when the condition comes, b and c have been joined already, but without one
- * of its own the first join is meant to be the inner one. Puts `join`, of a and `leaf`, in the
- * place of `leaf`, the leftmost table of `tree`. */
+/* In a JOIN b JOIN c ON …, the parser has joined b and c first, but a join without a condition of
+ * its own must be the inner one. So this replaces `leaf`, the leftmost table of `tree`, by `join`,
+ * which joins a and `leaf`. */
 static struct ast *put_under(struct parser *p, struct ast *tree, const struct ast *leaf,
 			     struct ast *join)
 {

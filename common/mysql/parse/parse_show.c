@@ -67,7 +67,7 @@ static void create(struct parser *p, struct builder *b)
 	parse_add(p, b, parse_table(p));
 }
 
-/* Their names are followed by nothing, or by what is of no use here. */
+/* Whether this kind of SHOW has no arguments, or only ones that are ignored. */
 static bool is_plain(enum word word)
 {
 	switch (word) {

@@ -336,7 +336,7 @@ static struct slice as_in_mysql(struct slice expression, struct ast_memory *memo
 	return text;
 }
 
-/* "a IN (…)" of an ENUM, which its type says already. */
+/* Whether it is the check "a IN (…)" of an ENUM column, which its type already implies. */
 static bool is_of_enum(const struct my_table *t, struct slice expression)
 {
 	char text[SQL_NAMESPACE_MAX];

@@ -61,7 +61,7 @@ static struct slice value_in(struct slice options, const char *name)
 	return (struct slice){0};
 }
 
-/* How a file is laid out is drover's matter, but these are kept for SHOW CREATE TABLE. */
+/* Storage options have no effect, but these are kept for SHOW CREATE TABLE. */
 static const uint16_t common_options[] = {
 	W_MIN_ROWS,	    W_MAX_ROWS,		 W_AVG_ROW_LENGTH,     W_PACK_KEYS,
 	W_STATS_PERSISTENT, W_STATS_AUTO_RECALC, W_STATS_SAMPLE_PAGES, W_CHECKSUM,

@@ -169,8 +169,8 @@ static void alter_key(struct table_draft *d, const struct ast *action)
 			     SLICE(action->text));
 }
 
-/* Dropped columns leave a key, the last one takes it along; a unique one would mean something else
- * with fewer. false: the key goes. */
+/* Removes dropped columns from a key, even from a unique one, whose meaning that changes. Returns
+ * false if no column is left, so that the key is dropped. */
 static bool follow_columns(struct table_draft *d, struct my_key *key)
 {
 	uint32_t n = 0;

@@ -18,7 +18,8 @@ static void look_for_columns(const struct table_draft *d, const struct ast *x,
 		look_for_columns(d, n, ret_gone, ret_there);
 }
 
-/* false: all columns that it names are gone, so a check may go with them; *ret_gone is one. */
+/* Reparses an expression with the new column names. *ret_gone is a dropped column that it names.
+ * Returns false if all of its columns were dropped, so that a check can be dropped too. */
 static bool read_again(struct table_draft *d, struct slice *text, const char *clause,
 		       struct slice of, bool enclosed, struct slice *ret_gone)
 {
@@ -108,7 +109,7 @@ void alter_read_again(struct table_draft *d)
 	}
 }
 
-/* A text keeps its room for characters, so it may need a larger type. */
+/* A TEXT column must still hold as many characters, so it may need the next larger type. */
 static void convert_column(struct table_draft *d, struct my_column *c,
 			   const struct my_collation *to)
 {

@@ -1,4 +1,4 @@
-/* What MySQL does to a table's definition in silence: names, the order of keys, flags. */
+/* The changes that MySQL makes implicitly to a table's definition: names, key order and flags. */
 #include "common/mysql/schema/draft.h"
 #include "common/mysql/temporary.h"
 #include "common/mysql/text.h"
@@ -13,7 +13,7 @@ uint32_t my_table_column(const struct my_table *t, struct slice name)
 		if (my_name_eq(t->columns[i].name, name))
 			return i;
 	}
-	/* Only then, since SQLite's tables may have both ä and Ä. */
+	/* Ignore non-ASCII case only as a fallback, since a SQLite table may have both ä and Ä. */
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		if (letters_alike(t->columns[i].name, name))
 			return i;
@@ -377,7 +377,7 @@ int my_table_finish(struct my_table *t, struct ast_memory *memory, struct err *e
 	drop_needless_keys(t);
 	for (uint32_t i = 0; i < t->keys_n; i++) {
 		if (t->keys[i].kind == MY_PRIMARY && i) {
-			/* The first one, so that a second one is noticed. */
+			/* Move it to the front, where a second one is noticed. */
 			struct my_key key = t->keys[i];
 			if (t->keys[0].kind == MY_PRIMARY)
 				break;
