@@ -71,10 +71,10 @@ struct mysql_session {
 
 	/* Set by the wire layer. */
 	char host[64];
-	char account[ACCOUNT_MAX]; /* whose privileges apply (common/proto/account.h) */
-	const char *cipher;	   /* "": not encrypted */
-	struct session *listed;	   /* in the node's list (sessions.h); NULL once it is lost */
-	uint64_t _Atomic since_ms; /* since when one side waits for the other */
+	char account[ACCOUNT_MAX];     /* whose privileges apply (common/proto/account.h) */
+	const char *cipher;	       /* "": not encrypted */
+	struct listed_session *listed; /* in the node's list (sessions.h); NULL once it is lost */
+	uint64_t _Atomic since_ms;     /* since when one side waits for the other */
 	bool multi_statements, counts_found, local_files; /* the client's options */
 	struct failover *failover;			  /* these two: NULL without a proxy */
 	struct saved *saved;
