@@ -97,7 +97,7 @@ static void read_rule(const char *p, struct zone *z)
 	z->has_summer = take_switch(&p, &z->begin) && take_switch(&p, &z->end);
 }
 
-/* When a switch takes place in a year, on the clocks of before. */
+/* The local time of a daylight saving transition in that year, by the offset before it. */
 static int64_t second_of(const struct switch_day *s, int year)
 {
 	struct moment m = {.date = true, .year = year, .month = s->month, .day = 1};
@@ -232,7 +232,7 @@ struct zone *zone_find(struct slice name)
 	}
 	if (!zone_needs_file(name))
 		return fixed(0);
-	/* Names have no way out of the directory. */
+	/* Allow no dots or absolute paths, so that a name cannot escape the directory. */
 	for (const char *p = text; *p; p++)
 		if (!isalnum((unsigned char)*p) && !strchr("_+-/", *p))
 			return NULL;
@@ -274,7 +274,7 @@ int64_t zone_skip_gap(const struct zone *z, int64_t local)
 
 int64_t zone_to_utc(const struct zone *z, int64_t local)
 {
-	/* The offset a day earlier is the one of before a switch, if there is one. */
+	/* The offsets on both sides of a nearby transition, if there is one. */
 	int32_t before = zone_offset(z, local - 86400), after = zone_offset(z, local + 86400);
 
 	if (zone_offset(z, local - before) == before)
@@ -323,13 +323,13 @@ void zone_write(const struct zone *z, struct buf *out)
 			   z->transitions[i].offset);
 }
 
-struct numbers {
+struct zone_parser {
 	struct slice text;
 	size_t at;
 	bool bad;
 };
 
-static int64_t next_number(struct numbers *r, int64_t least, int64_t most)
+static int64_t next_number(struct zone_parser *r, int64_t least, int64_t most)
 {
 	bool minus = r->at < r->text.n && r->text.p[r->at] == '-';
 	size_t from = r->at += minus;
@@ -343,12 +343,12 @@ static int64_t next_number(struct numbers *r, int64_t least, int64_t most)
 	return r->bad ? 0 : v;
 }
 
-static int32_t next_offset(struct numbers *r)
+static int32_t next_offset(struct zone_parser *r)
 {
 	return (int32_t)next_number(r, -OFFSET_MAX, OFFSET_MAX);
 }
 
-static bool next_switch(struct numbers *r, struct switch_day *ret)
+static bool next_switch(struct zone_parser *r, struct switch_day *ret)
 {
 	ret->month = (int)next_number(r, 0, 12);
 	ret->week = (int)next_number(r, 0, 5);
@@ -359,7 +359,7 @@ static bool next_switch(struct numbers *r, struct switch_day *ret)
 
 struct zone *zone_read(struct slice rules)
 {
-	struct numbers r = {.text = rules};
+	struct zone_parser r = {.text = rules};
 	size_t n = 1;
 	int64_t utc = 0;
 

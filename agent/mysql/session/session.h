@@ -51,7 +51,7 @@ enum session_state {
 };
 
 /* What has changed since the last OK, for clients that track the session's state. */
-struct track {
+struct session_track {
 	bool any, database;
 	uint8_t settings[SETTINGS_MAX / 8]; /* a bit for each, as setting_at counts them */
 };
@@ -86,20 +86,20 @@ struct mysql_session {
 
 	/* Set by the wire layer. */
 	char host[64];
-	char account[ACCOUNT_MAX]; /* whose privileges apply (common/proto/account.h) */
-	const char *cipher;	   /* "": not encrypted */
-	struct session *listed;	   /* in the node's list (sessions.h); NULL once it is lost */
-	uint64_t _Atomic since_ms; /* since when one side waits for the other */
+	char account[ACCOUNT_MAX];     /* whose privileges apply (common/proto/account.h) */
+	const char *cipher;	       /* "": not encrypted */
+	struct listed_session *listed; /* in the node's list (sessions.h); NULL once it is lost */
+	uint64_t _Atomic since_ms;     /* since when one side waits for the other */
 	bool multi_statements, counts_found, local_files; /* the client's options */
 	struct failover *failover;			  /* these two: NULL without a proxy */
 	struct saved *saved;
 	bool is_event;		  /* it runs scheduled events */
 	uint16_t block_collation; /* of variables outside routines; 0: utf8mb4_bin */
 
-	struct run run;
+	struct query_run run;
 	struct result_parts parts;
 	char info[SESSION_INFO_MAX];	/* sent with the next OK */
-	struct load *load;		/* the client is sending a file */
+	struct load_data *load;		/* the client is sending a file */
 	struct procedure *procedure;	/* a stored routine is running */
 	struct planning *planning;	/* it has moved (planning.h); else NULL */
 	struct temporaries temporaries; /* remembers which names the connection has used */
@@ -137,7 +137,7 @@ struct mysql_session {
 	struct atomic_call atomic;
 	struct locked locked; /* by LOCK TABLES */
 	struct read_lock read_lock;
-	struct track track;
+	struct session_track track;
 };
 
 /* *s must be all zero. It joins the loop, whose lock the caller holds, and gets the next id. */

@@ -12,7 +12,7 @@
 #define CHOICES_MAX 64		/* of an ENUM */
 #define REPEATED_BYTES_MAX 4096 /* of a FROM and WHERE that are written again */
 
-struct end {
+struct range_end {
 	struct base of;
 	bool last;
 };
@@ -21,7 +21,7 @@ struct end {
 struct needs {
 	struct select *s;
 	struct base group; /* .column NULL: there is one group */
-	struct end ends[ENDS_MAX];
+	struct range_end ends[ENDS_MAX];
 	uint32_t n;
 	bool counts; /* it has no GROUP BY, but counts the values of `group` */
 };
@@ -66,7 +66,8 @@ static bool repeats(const struct ast *x)
 	return !x || (x->n <= REPEATED_BYTES_MAX && !function_is_random(x) && !function_reads(x));
 }
 
-/* How far in UTC the rows reach that may be among the first `rows` by local time. */
+/* A condition on the stored UTC value that keeps all rows that may be among the first `rows` in
+ * local time. */
 static const struct term *local_reach(struct select *s, struct base c, bool last,
 				      const struct term *test, const struct term *rows)
 {
@@ -89,7 +90,7 @@ static bool same(struct base a, struct base b)
 
 static bool add_aggregate(struct needs *n, const struct ast *x)
 {
-	struct end end = {bounds_base(n->s, x->first), call_is(x, "MAX")};
+	struct range_end end = {bounds_base(n->s, x->first), call_is(x, "MAX")};
 
 	if (!end.of.column || x->first->next)
 		return false;
@@ -151,7 +152,7 @@ static bool find_needs(struct needs *n)
 	       add_needs(n, ast_find(x, AST_HAVING)) && add_needs(n, ast_find(x, AST_ORDER));
 }
 
-static const struct term *end_of(struct select *s, struct end end, const struct term *test)
+static const struct term *end_of(struct select *s, struct range_end end, const struct term *test)
 {
 	struct emit *m = s->m;
 	const struct term *key = key_of(m, end.of);
@@ -180,7 +181,7 @@ static const struct term *of_all_rows(const struct needs *n, const struct bounds
 	for (uint32_t i = 0; i < n->n; i++)
 		if (!has_ends(b, n->ends[i].of))
 			return NULL;
-	for (const struct end *e = n->ends; e < n->ends + n->n; e++)
+	for (const struct range_end *e = n->ends; e < n->ends + n->n; e++)
 		term_add(m, rows,
 			 is_local(m, e->of) ? TERM(m, "SELECT %%", rowid_of(s),
 						   rows_where(s, test,
@@ -256,7 +257,7 @@ static const struct term *of_each_value(const struct needs *n, const struct boun
 	struct term *rows = term_list(m, " UNION ALL ");
 	bool needs_any = n->n == 0;
 
-	for (const struct end *e = n->ends; e < n->ends + n->n; e++) {
+	for (const struct range_end *e = n->ends; e < n->ends + n->n; e++) {
 		if (same(e->of, n->group)) {
 			needs_any = true;
 			continue;

@@ -115,7 +115,7 @@ static const struct term *searched(struct select *s, const struct ast *where, bo
 	const struct term *test = first_where(m, &s->scope, &s->first, where);
 	s->scope.semijoin = NULL;
 	test = both(m, both(m, test, hint_joins(s, b)), keyset_bound(s, b));
-	if (m->warns || m->d->deferred_n || m->wanted) /* evaluating it again would show */
+	if (m->warns || m->d->deferred_n || m->wanted) /* it must be evaluated only once */
 		return test;
 	test = both(m, both(m, test, semijoin.implied), semijoin_inner(s, b));
 	if (from_warns)
@@ -264,7 +264,7 @@ static const struct term *presorted(struct select *s, const struct term *from)
 static void describe(struct select *s)
 {
 	const struct ast *x = s->x;
-	struct scan scan = {.scope = &s->scope, .from = s->from, .where = s->where};
+	struct access_scan scan = {.scope = &s->scope, .from = s->from, .where = s->where};
 
 	if (s->wish.rolled || sort_has_ties(s) || ast_find(x, AST_HAVING))
 		return;

@@ -10,16 +10,16 @@
 #define REQUESTS_MAX 4
 #define BODY_BYTES_MAX (64u << 20)
 
-struct item {
+struct get_item {
 	struct get_directory *directory;
 	char *name, *path; /* one allocation */
 };
 
 struct get_request {
-	struct fstree_letter letter;
+	struct fstree_event event;
 	struct get_request *next_ready;
 	unsigned n, weight;
-	struct item items[WEIGHT_MAX];
+	struct get_item items[WEIGHT_MAX];
 	struct fs_op ops[2 * WEIGHT_MAX]; /* contents and names of attributes, of each */
 	struct fs_reply replies[2 * WEIGHT_MAX];
 	struct buf body; /* what the replies point to */
@@ -38,9 +38,9 @@ static void request_free(struct get_request *q, bool with_dirs)
 	free(q);
 }
 
-static void arrived(struct fstree_letter *letter, struct fstree_run *r)
+static void arrived(struct fstree_event *event, struct fstree_run *r)
 {
-	struct get_request *q = (struct get_request *)letter;
+	struct get_request *q = (struct get_request *)event;
 	struct get *g = (struct get *)r;
 
 	if (!g) {
@@ -54,7 +54,7 @@ static void arrived(struct fstree_letter *letter, struct fstree_run *r)
 	g->ready = q;
 }
 
-static void write_item(struct get *g, const struct item *item, const struct fs_reply *map,
+static void write_item(struct get *g, const struct get_item *item, const struct fs_reply *map,
 		       struct slice attributes)
 {
 	if (map->error)
@@ -65,7 +65,7 @@ static void write_item(struct get *g, const struct item *item, const struct fs_r
 		get_write(g, item->directory, item->name, item->path, map, attributes);
 }
 
-/* Writes what has been answered. Not in a letter's `arrived`, since it may wait for room. */
+/* Writes what has been answered. Not in an event's `arrived`, since it may wait for room. */
 static void settle(struct get *g)
 {
 	while (g->ready) {
@@ -95,7 +95,7 @@ static void on_answer(void *ctx, int status, const struct fs_reply *replies, siz
 		q->replies[i].data.p = q->body.data + q->body.len;
 		buf_append(&q->body, replies[i].data.p, replies[i].data.n);
 	}
-	fstree_post(&q->letter);
+	fstree_post(&q->event);
 }
 
 static void send(struct get *g)
@@ -106,9 +106,9 @@ static void send(struct get *g)
 		return;
 	g->open = NULL;
 	g->requests++;
-	fstree_expect(&g->run, &q->letter, arrived);
+	fstree_expect(&g->run, &q->event, arrived);
 	if (volume_start(g->run.t->volume, q->ops, 2 * q->n, 0, on_answer, q, &q->why))
-		fstree_post(&q->letter);
+		fstree_post(&q->event);
 }
 
 void get_requests_wait(struct get *g)
@@ -170,8 +170,8 @@ void get_entry(struct get *g, struct get_directory *directory, const char *name,
 	if (!fstree_ok(&g->run))
 		return;
 	strcpy(text, name);
-	struct item *item = &q->items[q->n];
-	*item = (struct item){get_directory_ref(directory), text, text + strlen(name) + 1};
+	struct get_item *item = &q->items[q->n];
+	*item = (struct get_item){get_directory_ref(directory), text, text + strlen(name) + 1};
 	strcpy(item->path, path);
 	q->ops[2 * q->n] =
 		(struct fs_op){.verb = S_ISREG(attr->mode) ? FS_MAP : FS_STAT, .ino = attr->ino};

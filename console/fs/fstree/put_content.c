@@ -28,7 +28,7 @@ struct put_upload {
 	bool broken;
 };
 
-struct part {
+struct upload_part {
 	struct put_upload *upload;
 	uint64_t offset;
 	uint32_t length, chunk_offset;
@@ -36,12 +36,12 @@ struct part {
 
 /* One chunk, with parts of one file or of several. */
 struct put_parcel {
-	struct fstree_letter letter;
+	struct fstree_event event;
 	uint32_t n; /* bytes */
 	struct fs_piece piece;
 	struct err why;
 	unsigned parts_n;
-	struct part parts[];
+	struct upload_part parts[];
 };
 
 static void no_memory(struct put *p)
@@ -213,7 +213,7 @@ void put_upload_end(struct put_upload *u, uint64_t size, bool broken)
 
 /* --- parcels --- */
 
-static void part_stored(const struct part *part, const struct put_parcel *parcel)
+static void part_stored(const struct upload_part *part, const struct put_parcel *parcel)
 {
 	struct put_upload *u = part->upload;
 	struct fs_piece piece = parcel->piece;
@@ -228,9 +228,9 @@ static void part_stored(const struct part *part, const struct put_parcel *parcel
 		be_ready(u);
 }
 
-static void arrived(struct fstree_letter *letter, struct fstree_run *r)
+static void arrived(struct fstree_event *event, struct fstree_run *r)
 {
-	struct put_parcel *parcel = (struct put_parcel *)letter;
+	struct put_parcel *parcel = (struct put_parcel *)event;
 	struct put *p = (struct put *)r;
 
 	if (p) {
@@ -253,7 +253,7 @@ static void on_stored(void *ctx, int status, const struct fs_piece *piece, const
 		parcel->why = *why;
 	else
 		parcel->piece = *piece;
-	fstree_post(&parcel->letter);
+	fstree_post(&parcel->event);
 }
 
 static void send(struct put *p, struct put_parcel *parcel, struct blob *bytes)
@@ -263,12 +263,12 @@ static void send(struct put *p, struct put_parcel *parcel, struct blob *bytes)
 	parcel->n = bytes ? bytes->size_bytes : 0;
 	p->parcels++;
 	p->bytes += parcel->n;
-	fstree_expect(r, &parcel->letter, arrived);
+	fstree_expect(r, &parcel->event, arrived);
 	int rc = bytes ? content_start_store(r->t->content, r->session, bytes, on_stored, parcel,
 					     &parcel->why)
 		       : err_set(&parcel->why, ERR_NOMEM, "no memory for the contents of files");
 	if (rc)
-		fstree_post(&parcel->letter);
+		fstree_post(&parcel->event);
 	blob_unref(bytes);
 }
 
@@ -323,7 +323,7 @@ static ssize_t read_all(int fd, uint8_t *to, size_t n, uint64_t offset)
 
 static void add_part(struct put_parcel *parcel, struct put_upload *u, uint64_t offset, size_t n)
 {
-	parcel->parts[parcel->parts_n++] = (struct part){u, offset, (uint32_t)n, parcel->n};
+	parcel->parts[parcel->parts_n++] = (struct upload_part){u, offset, (uint32_t)n, parcel->n};
 	parcel->n += (uint32_t)n;
 	u->pending++;
 }
@@ -337,7 +337,7 @@ static ssize_t read_small(struct put_upload *u, int fd, uint64_t offset, size_t 
 	if (!p->open_bytes)
 		p->open_bytes = malloc(CHUNK_BYTES_MAX);
 	if (!p->open)
-		p->open = calloc(1, sizeof *p->open + PARTS_MAX * sizeof(struct part));
+		p->open = calloc(1, sizeof *p->open + PARTS_MAX * sizeof(struct upload_part));
 	if (!p->open || !p->open_bytes)
 		return -ENOMEM;
 	ssize_t got = read_all(fd, p->open_bytes + p->open->n, n, offset);
@@ -348,7 +348,7 @@ static ssize_t read_small(struct put_upload *u, int fd, uint64_t offset, size_t 
 
 static ssize_t read_large(struct put_upload *u, int fd, uint64_t offset, size_t n)
 {
-	struct put_parcel *parcel = calloc(1, sizeof *parcel + sizeof(struct part));
+	struct put_parcel *parcel = calloc(1, sizeof *parcel + sizeof(struct upload_part));
 	struct blob *bytes = blob_new(NULL, (uint32_t)n);
 	ssize_t got = parcel && bytes ? read_all(fd, bytes->data, n, offset) : -ENOMEM;
 
