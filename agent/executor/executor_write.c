@@ -119,7 +119,7 @@ static struct job *next_step(const struct executor *s)
 	     job = job_of_mail(job->mail.next))
 		if (is_step(job) && !executor_drain_holds(s, job) &&
 		    (!s->want_flush ||
-		     (isolation_of(&job->sql) != ISOLATION_NATIVE && !job->request.aside)))
+		     (isolation_of(&job->sql) != ISOLATION_NATIVE && !job->request.offload)))
 			return job;
 	return NULL;
 }
@@ -254,7 +254,7 @@ static void read_elsewhere(struct executor *s, struct job *job)
 {
 	job->request.too_slow = false;
 	job->next = JOB_TO_POOL;
-	if (job->request.aside) {
+	if (job->request.offload) {
 		job_takes_long(job);
 		job_watch_sender(job);
 	}

@@ -1,6 +1,6 @@
 #include "agent/executor/job.h"
 
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 #include "common/clock.h"
 #include "common/invariant.h"
 
@@ -67,7 +67,7 @@ void job_restart(struct job *job)
 
 	buf_done(&r->script);
 	buf_done(&r->ids);
-	store_aside_leave(r);
+	store_offload_leave(r);
 	buf_clear(&r->results);
 	*r = (struct store_request){.sql = r->sql,
 				    .owner = job,
@@ -96,7 +96,7 @@ void job_free(struct job *job)
 	presence_hold(&job->watched, NULL);
 	buf_done(&job->request.script);
 	buf_done(&job->request.ids);
-	store_aside_leave(&job->request);
+	store_offload_leave(&job->request);
 	free(job->member);
 	free(job->command);
 	buf_done(&job->own);

@@ -3,7 +3,7 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/rows/large_write.h"
 #include "agent/store/run/read_only.h"
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/validate.h"
@@ -80,7 +80,7 @@ static int commit_records(struct batch *b, struct run *run, struct transaction *
 	struct store_request *r = run->r;
 	int code, lost = 0;
 
-	INVARIANT(t->ns == ns && t->wrote && (!t->aside || t->aside == r->aside));
+	INVARIANT(t->ns == ns && t->wrote && (!t->offload || t->offload == r->offload));
 	ns->capture.write_set = NULL; /* its rows are locked */
 	run->defines = ns->transactions.locks.everything == &t->owner;
 	execute_begin(b, run);
@@ -155,17 +155,17 @@ int commit_step(struct batch *b, struct store_request *r, struct err *e)
 	return code;
 }
 
-int commit_aside(struct batch *b, struct store_request *r, struct err *e)
+int commit_offload(struct batch *b, struct store_request *r, struct err *e)
 {
 	struct namespace *ns = b->ns;
 	struct run run = attempt_of(ns, r);
 	struct transaction *t;
 
-	aside_take(ns, r, &t);
+	offload_take(ns, r, &t);
 	if (!t)
 		return 0;
 	int code = commit_records(b, &run, t, e);
 	if (!code)
-		aside_settle(ns, r);
+		offload_settle(ns, r);
 	return code;
 }

@@ -12,7 +12,7 @@
 #include "agent/store/run/retry.h"
 #include "agent/store/run/run.h"
 #include "agent/store/run/table_events.h"
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/ranges.h"
 #include "agent/store/transaction/steps.h"
@@ -232,9 +232,10 @@ static int run_and_conclude(struct batch *b, struct run *run)
 	steps_watch(run);
 	execute_begin(b, run);
 	ns->connection.statement_ms_max = attempt_ms_max(&s->o, r->sql);
-	/* A query that runs aside cannot wait for locks. */
+	/* A query that is offloaded cannot wait for locks. */
 	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
-	connection_limit(&ns->connection, r->aside || r->large || may_wait ? 0 : s->o.busy_ms_max);
+	connection_limit(&ns->connection,
+			 r->offload || r->large || may_wait ? 0 : s->o.busy_ms_max);
 	if (r->large && (r->status = begin_large(b, run, &r->err)))
 		return r->status;
 	if ((r->status = log_origin(run, &r->err)))
@@ -275,7 +276,7 @@ static int undo_request(struct batch *b, struct run *run, struct err *e)
 	int code = attempt_undo(run, execute_before(b, run), e);
 	run_done(run);
 	if (!code && too_long && !r->large) {
-		aside_want(r, false);
+		offload_want(r, false);
 		return 0;
 	}
 	if (!code && r->status == ERR_DISK_FULL)
@@ -297,7 +298,7 @@ static bool can_postpone(const struct run *run)
 	const struct namespace *ns = run->ns;
 
 	return !run->online && !run->r->large && !ns->transactions.open_n &&
-	       !ns->transactions.locks.n && !ns->store->aside &&
+	       !ns->transactions.locks.n && !ns->store->offload &&
 	       !(ns->schema.listing.flags & LISTED_VIRTUAL);
 }
 
@@ -336,9 +337,9 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 		return fence_execute(b, r, e);
 	if (r->sql->step == SQL_STEP_COMMIT)
 		return commit_step(b, r, e);
-	if (aside_is_back(r))
-		return commit_aside(b, r, e);
-	if (aside_is_doing(b->ns, r))
+	if (offload_is_back(r))
+		return commit_offload(b, r, e);
+	if (offload_is_doing(b->ns, r))
 		return 0;
 	if (!online_continues_vacuum(ns, r))
 		r->status = planned_check(r->sql, ns->defined, &r->err);
@@ -380,7 +381,7 @@ static int execute_entry(struct batch *b, struct store_request *const *requests,
 		struct store_request *r = first_try ? requests[i++] : postponed[next++];
 		if (next == postponed_n)
 			next = postponed_n = 0;
-		if (store_is_step(r->sql) || aside_is_wanted(r))
+		if (store_is_step(r->sql) || offload_is_wanted(r))
 			continue;
 		code = execute_request(b, r, first_try && (i < n || postponed_n > 0), e);
 		large_write_free(ns->capture.large);
@@ -456,7 +457,7 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 	if (!code)
 		code = view_secure(ns, requests, n, e);
 	if (!code)
-		code = aside_begin(ns, requests, n, e);
+		code = offload_begin(ns, requests, n, e);
 	if (code)
 		return code;
 	buf_init(&b.answer, RETRY_BYTES_MAX + 64);

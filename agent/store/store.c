@@ -193,7 +193,7 @@ static void change_format(struct store *s, struct namespace *ns)
 {
 	capture_set_whole(&ns->capture, s->o.format.whole_rows);
 	for (struct transaction *t = s->transactions; t; t = t->next)
-		t->other_format |= t->ns == ns && (t->aside || transact_bytes(t) > 0);
+		t->other_format |= t->ns == ns && (t->offload || transact_bytes(t) > 0);
 }
 
 int store_execute(struct store *s, uint64_t id, struct store_request *const *requests, size_t n,

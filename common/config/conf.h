@@ -195,7 +195,7 @@ struct agent_conf {
 	/* [limits] */
 	_Atomic uint32_t statement_ms;	  /* 10000 */
 	_Atomic uint64_t statement_bytes; /* statement_mb, 1024 */
-	_Atomic uint32_t busy_ms;	  /* 50: longer writes run aside; 0: never */
+	_Atomic uint32_t busy_ms;	  /* 50: longer writes run offloaded; 0: never */
 	_Atomic uint32_t write_ms;     /* 600000: to which a request may raise that for a write */
 	_Atomic uint64_t write_bytes;  /* write_mb, 4096: of the changes of one request */
 	_Atomic uint32_t slow_ms;      /* 1000: statements that take longer are logged; 0: none */

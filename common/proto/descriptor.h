@@ -34,8 +34,8 @@ enum sql_trait {
 	 * of a sweep, of those that have changed. */
 	TRAIT_SAMPLES = 64,
 	TRAIT_SWEEPS = 128,
-	/* An INSERT that takes about as long as applying its rows would. Running it aside
-	 * (agent/store/transaction/aside.h) would not shorten the wait of other writes. */
+	/* An INSERT that takes about as long as applying its rows would. Offloading it
+	 * (agent/store/transaction/offload.h) would not shorten the wait of other writes. */
 	TRAIT_BULK = 256,
 };
 

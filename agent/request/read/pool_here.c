@@ -72,7 +72,7 @@ int pool_here_new(struct local_reader **ret_reader, struct read_pool *p, void (*
 static struct local_reader *reader_of(const struct read_pool *p, const struct job *job)
 {
 	if (!job->local || job->kind != JOB_SQL || job->command || job->alone ||
-	    job->request.aside || job->sql.attached.n ||
+	    job->request.offload || job->sql.attached.n ||
 	    p->service->conf->statement_ms <= HERE_MS_MAX)
 		return NULL;
 	return job->local->here;

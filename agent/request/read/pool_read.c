@@ -6,7 +6,7 @@
 #include "agent/request/base/service.h"
 #include "agent/request/read/cross_read.h"
 #include "agent/request/read/read_lease.h"
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 #include "agent/store/transaction/frozen.h"
 #include "common/clock.h"
 #include "common/mark.h"
@@ -245,8 +245,8 @@ static void execute_step(struct job *job)
 {
 	struct result_stream stream;
 
-	if (job->request.aside) {
-		store_aside_run(&job->request, left_ms(job));
+	if (job->request.offload) {
+		store_offload_run(&job->request, left_ms(job));
 	} else if (read_step(job, 0, &stream)) {
 		pool_answer_reads(&job, 1, 0);
 		return;
@@ -313,7 +313,7 @@ void pool_work(struct pool_worker *w, struct job **jobs, size_t n)
 		service_hooks.work(job, read_one, w);
 	else if (job->sql.attached.n)
 		run_cross_read(w, job);
-	else if (job->sql.step != SQL_STEP_NONE || job->request.aside)
+	else if (job->sql.step != SQL_STEP_NONE || job->request.offload)
 		execute_step(job);
 	else
 		run_reads(w, jobs, n);

@@ -48,7 +48,7 @@ struct store_options {
 	uint32_t sessions_max;	   /* clients remembered per namespace */
 	uint32_t statement_ms_max; /* a write statement that runs longer fails (checked by the
 				      progress handler); 0: no limit */
-	uint32_t busy_ms_max;	   /* a write that occupies the writer longer continues aside
+	uint32_t busy_ms_max;	   /* a write that occupies the writer longer continues offloaded
 				      (too_slow); 0: never */
 	bool (*late)(void *ctx);   /* decides that instead; called at each statement; or NULL */
 	void *late_ctx;

@@ -77,16 +77,17 @@ struct store_request {
 	uint64_t resumed_us;
 	bool lacks_space; /* these two: run/budget.h */
 	unsigned space_waits;
-	/* Out: the request takes too long to let others wait. If `aside` is set, call
-	 * store_aside_run(), else store_transaction_read(). If it shared a read transaction with
+	/* Out: the request takes too long to let others wait. If `offload` is set, call
+	 * store_offload_run(), else store_transaction_read(). If it shared a read transaction with
 	 * others (reader.h), run them again, the first of them alone. */
 	bool too_slow;
 	/* In: after ERR_LOCKED it gets a place in the lock queue, `waiter`. The caller then has to
 	 * try it again or call store_wait_end() (transaction/claims.h). */
 	bool queues;
 	struct waiter *waiter;
-	struct aside *aside; /* the store's; NULL at first; call store_aside_leave() at the end */
-	bool large;	     /* it has overflowed an entry (large_write.h) */
+	struct offload
+		*offload; /* the store's; NULL at first; call store_offload_leave() at the end */
+	bool large;	  /* it has overflowed an entry (large_write.h) */
 	bool without_old_values; /* it has exceeded a limit with them (rows/old_values.h) */
 	enum store_change change;
 	struct buf script; /* zeros at first; the caller frees it */

@@ -4,8 +4,8 @@
  * the rows that the operations change are captured as those of SQL are, so followers, snapshots,
  * replicas and backups need nothing new.
  *
- * A request never leaves the writer for a run aside: it is limited in what it may do (FS_OPS_MAX,
- * BODY_PIECES_MAX), and larger files are deleted incrementally.
+ * A request never leaves the writer for an offloaded run: it is limited in what it may do
+ * (FS_OPS_MAX, BODY_PIECES_MAX), and larger files are deleted incrementally.
  *
  * Threads: the connection's. */
 #ifndef DROVER_AGENT_STORE_FS_RUN_FILES_H

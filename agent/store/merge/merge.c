@@ -431,7 +431,7 @@ int merge_run(struct run *run, const struct sql_statement *q, struct err *e)
 				   "this namespace is a file system");
 	for (uint32_t i = 0; i < n; i++)
 		params[i] = value_get(&r);
-	connection_limit(run->c, 0); /* it cannot run aside */
+	connection_limit(run->c, 0); /* it cannot be offloaded */
 	run->merges = true;
 	run->c->internal = true;
 	int code = run_verb(run, params, n, &run->changes, e);

@@ -39,8 +39,8 @@ int resolver_done(struct resolver *m, int code, struct err *e)
 
 	ns->capture.mode = CAPTURE_OFF;
 	targets_done(&m->targets);
-	if (m->quiet) {
-		quiet_end(&ns->applier.quiet);
+	if (m->suppress) {
+		suppress_end(&ns->applier.suppress);
 		local_set_replicates(false);
 	}
 	/* After a failure the request's rollback removes them. */
@@ -142,10 +142,11 @@ static int silence(struct resolver *m, struct err *e)
 		code = copy_rules(m, s, e);
 	if (code)
 		return code;
-	m->quiet = true;
+	m->suppress = true;
 	local_set_replicates(true);
-	quiet_switch(&ns->applier.quiet, (unconditional ? QUIET_TRIGGERS : 0) |
-						 (ns->schema.references ? QUIET_FOREIGN_KEYS : 0));
+	suppress_switch(&ns->applier.suppress,
+			(unconditional ? SUPPRESS_TRIGGERS : 0) |
+				(ns->schema.references ? SUPPRESS_FOREIGN_KEYS : 0));
 	return 0;
 }
 

@@ -34,7 +34,7 @@ struct resolver {
 	bool retries; /* a user has asked for it: it wins, and the request gets its versions */
 	bool tainted; /* some transaction of the queue has conflicted */
 	bool corrects_keys; /* executed.h */
-	bool quiet;
+	bool suppress;
 	struct corrections *corrections; /* of a retry; or NULL */
 	uint64_t versions;
 	struct buf adapted; /* memory for adapt.h */

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASIDE_COURTEOUS_MS 1 /* such writes are known to take long */
+#define OFFLOAD_COURTEOUS_MS 1 /* such writes are known to take long */
 /* A generous estimate of what a checkpoint copies while it holds the writer. */
 #define GATE_COPIES_BYTES (32u << 20)
 
@@ -200,7 +200,7 @@ static int open_derived(struct namespace *ns, struct err *e)
 {
 	int code = 0;
 
-	if (ns->store->aside)
+	if (ns->store->offload)
 		return 0;
 	code = derived_open(&ns->connection, ns->id, !ns->was_open, e);
 	if (!code && !ns->was_open)
@@ -221,7 +221,7 @@ static int follow_suspended(struct namespace *ns, struct err *e)
 
 static bool is_private(const struct store *s)
 {
-	return s->aside || s->offline_node;
+	return s->offload || s->offline_node;
 }
 
 /* SQLite opens a file without complaint if its WAL is damaged or gone, or if it is empty. */
@@ -279,9 +279,9 @@ int namespace_open(struct namespace *ns, struct err *e)
 		.cache_kib = s->o.cache_kib,
 		.statements_max = s->o.statements_max,
 		.statement_ms_max = s->o.statement_ms_max,
-		.low_priority_ms = s->aside ? ASIDE_COURTEOUS_MS : 0,
+		.low_priority_ms = s->offload ? OFFLOAD_COURTEOUS_MS : 0,
 		.bare = is_private(s),
-		.existing = s->aside,
+		.existing = s->offload,
 	};
 	int code = connection_open(&ns->connection, &o, e);
 	if (code)
@@ -431,28 +431,28 @@ static unsigned rules_of(const struct namespace *ns)
 	 * schema yet. */
 	bool any = ns->transactions.locks.everything;
 
-	return (any || ns->schema.triggers ? QUIET_TRIGGERS : 0) |
-	       (any || ns->schema.references ? QUIET_FOREIGN_KEYS : 0);
+	return (any || ns->schema.triggers ? SUPPRESS_TRIGGERS : 0) |
+	       (any || ns->schema.references ? SUPPRESS_FOREIGN_KEYS : 0);
 }
 
-void namespace_quiet(struct namespace *ns, bool quiet)
+void namespace_suppress(struct namespace *ns, bool suppress)
 {
-	if (quiet)
-		quiet_switch(&ns->applier.quiet, rules_of(ns));
+	if (suppress)
+		suppress_switch(&ns->applier.suppress, rules_of(ns));
 	else
-		quiet_end(&ns->applier.quiet);
+		suppress_end(&ns->applier.suppress);
 }
 
-int namespace_apply(struct namespace *ns, struct slice payload, bool quiet,
+int namespace_apply(struct namespace *ns, struct slice payload, bool suppress,
 		    struct applied *ret_applied, struct err *e)
 {
-	quiet_begin(&ns->applier.quiet, quiet ? rules_of(ns) : 0);
+	suppress_begin(&ns->applier.suppress, suppress ? rules_of(ns) : 0);
 	int code = applier_run(&ns->applier, payload, 0, NULL, ret_applied, e);
-	quiet_end(&ns->applier.quiet);
+	suppress_end(&ns->applier.suppress);
 	return code;
 }
 
-int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
+int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool suppress,
 			 struct err *e)
 {
 	static const uint8_t none = RECORD_ANSWER_NONE;
@@ -460,9 +460,9 @@ int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bo
 	struct applied done;
 
 	record_put_end(out, slice_of(&none, 1));
-	int code = buf_ok(out)
-			   ? namespace_apply(ns, slice_from(buf_slice(out), start), quiet, &done, e)
-			   : err_set(e, ERR_NOMEM, "no memory for a transaction's records");
+	int code = buf_ok(out) ? namespace_apply(ns, slice_from(buf_slice(out), start), suppress,
+						 &done, e)
+			       : err_set(e, ERR_NOMEM, "no memory for a transaction's records");
 	buf_cut(out, len);
 	out->failed = false;
 	return code;
@@ -551,7 +551,7 @@ int namespace_begin(struct namespace *ns, struct err *e)
 	int code = namespace_run(ns, SQL_BEGIN, e);
 	if (!code)
 		ns->in_transaction = true;
-	if (!code && !ns->store->aside)
+	if (!code && !ns->store->offload)
 		word_watch_begin(&ns->words, ns->connection.db, ns->flushed);
 	return code;
 }
@@ -604,15 +604,17 @@ static int write_meta(struct namespace *ns, struct err *e)
 	return namespace_run(ns, SQL_SET_META, e);
 }
 
-static bool quiet_is_wanted(const struct namespace *ns)
+static bool suppress_is_wanted(const struct namespace *ns)
 {
 	return ns->mode == MODE_EXECUTE && ns->schema.loaded && !ns->store->offline_node &&
-	       quiet_is_due(&ns->applier.quiet, ns->applier.statements_n + ns->schema.listing.n);
+	       suppress_is_due(&ns->applier.suppress,
+			       ns->applier.statements_n + ns->schema.listing.n);
 }
 
 bool namespace_wants_flush(const struct namespace *ns)
 {
-	return ns->in_transaction && (ns->reloads > 0 || ns->gate_awaited || quiet_is_wanted(ns));
+	return ns->in_transaction &&
+	       (ns->reloads > 0 || ns->gate_awaited || suppress_is_wanted(ns));
 }
 
 int namespace_flush(struct namespace *ns, struct err *e)
@@ -668,7 +670,7 @@ int namespace_flush(struct namespace *ns, struct err *e)
 	pthread_mutex_unlock(&s->lock);
 	ns->changed = ns->schema_is_new = false;
 	ns->reloads = 0;
-	if (quiet_is_wanted(ns) && applier_prepare_quiet(&ns->applier, e)) {
+	if (suppress_is_wanted(ns) && applier_prepare_suppress(&ns->applier, e)) {
 		ns->broken = true;
 		return e->code;
 	}

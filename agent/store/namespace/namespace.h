@@ -74,8 +74,8 @@ struct retained {
 /* A namespace's open transactions (transact.h). */
 struct transactions {
 	unsigned open_n;
-	unsigned aside_n; /* of these, the ones with a write that runs aside (aside.h) */
-	uint64_t age;	  /* incremented when none has rows left, to invalidate cached row data */
+	unsigned offload_n; /* of these, the ones with a write that is offloaded (offload.h) */
+	uint64_t age;	    /* incremented when none has rows left, to invalidate cached row data */
 	struct transaction *live; /* has its writes in SQLite, on top of all others; or NULL */
 	uint64_t version;	  /* counts requests and entries that changed something */
 	uint64_t flushed;	  /* the version that is committed in SQLite */
@@ -173,12 +173,12 @@ int namespace_run_watched(struct namespace *ns, enum namespace_sql which, struct
 int namespace_set_mode(struct namespace *ns, enum namespace_mode mode, struct err *e);
 /* Turns triggers and foreign keys off, and back, for the store's own statements between
  * clients'. SQLite then prepares all statements again, unless the schema has neither. */
-void namespace_quiet(struct namespace *ns, bool quiet);
-/* Applies records between clients' statements. `quiet`: triggers or foreign keys would act. */
-int namespace_apply(struct namespace *ns, struct slice payload, bool quiet,
+void namespace_suppress(struct namespace *ns, bool suppress);
+/* Applies records between clients' statements. `suppress`: triggers or foreign keys would act. */
+int namespace_apply(struct namespace *ns, struct slice payload, bool suppress,
 		    struct applied *ret_applied, struct err *e);
 /* The same for the records in `out` from byte `start` on, whose last transaction lacks its END. */
-int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
+int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool suppress,
 			 struct err *e);
 /* Opens the transaction if it is not open. */
 int namespace_begin(struct namespace *ns, struct err *e);

@@ -29,7 +29,7 @@ struct store {
 	struct store_node node; /* as in `o`, for other threads */
 	atomic_uint_fast64_t compact_bytes;
 	bool found_copies; /* state_files.c: when it was opened */
-	bool aside; /* not the group's store, but one that executes a single write (aside.h) */
+	bool offload; /* not the group's store, but one that executes a single write (offload.h) */
 	uint32_t offline_node; /* not 0: the same, for that replica's branch (merge/branch.h) */
 	bool merges;	       /* store_set_merges() */
 	bool uses_ranges, ranges_due; /* transaction/ranges.h */

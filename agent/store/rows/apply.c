@@ -59,7 +59,7 @@ int applier_set_rules(struct connection *c, bool on, struct err *e)
 int applier_init(struct applier *a, struct connection *c, uint32_t statements_max, struct err *e)
 {
 	memset(a, 0, sizeof *a);
-	a->connection = a->quiet.connection = c;
+	a->connection = a->suppress.connection = c;
 	a->statements_max = statements_max < 64 ? 64 : statements_max;
 	a->slots = calloc(SLOTS, sizeof *a->slots);
 	if (!a->slots)
@@ -132,9 +132,9 @@ static void recompile_all(void *applier)
 		applier_forget(a);
 }
 
-int applier_prepare_quiet(struct applier *a, struct err *e)
+int applier_prepare_suppress(struct applier *a, struct err *e)
 {
-	return quiet_prepare(&a->quiet, recompile_all, a, e);
+	return suppress_prepare(&a->suppress, recompile_all, a, e);
 }
 
 /* The error for a record that SQLite refuses: this node's data differs from the log, unless disk or
@@ -169,7 +169,7 @@ static bool can_force(struct applier *a)
 static int step_row(struct applier *a, const struct record_table *def, sqlite3_stmt *stmt,
 		    int *ret_changes, struct err *e)
 {
-	int rc = quiet_step(&a->quiet, stmt);
+	int rc = suppress_step(&a->suppress, stmt);
 
 	sqlite3_reset(stmt);
 	*ret_changes = sqlite3_changes(a->connection->db);
@@ -318,7 +318,7 @@ static int make(struct applier *a, struct apply_table *t, uint8_t kind, const ui
 		append_where(str, &t->def);
 		break;
 	}
-	quiet_fall_back(&a->quiet);
+	suppress_fall_back(&a->suppress);
 	int code = own_sql_prepare_built(a->connection, str, ret_stmt, e);
 	if (code)
 		return code == ERR_NOMEM ? code : mismatch(a, &t->def, e);
@@ -535,7 +535,7 @@ static int apply_record(struct applier *a, const struct record *rec, struct err 
 		return a->numbered[rec->table_number]->bit & a->skip_tables ? 0
 									    : apply_row(a, rec, e);
 	case RECORD_TEXT:
-		quiet_fall_back(&a->quiet);
+		suppress_fall_back(&a->suppress);
 		return apply_text(a, rec->text, e);
 	case RECORD_SEQUENCE:
 		return apply_sequence(a, rec, e);
@@ -577,7 +577,7 @@ static int group_flush(struct applier *a, struct group *g, struct err *e)
 	int changes, code = 0;
 
 	if (g->rows == GROUP_ROWS && !(code = group_bind(a, g, 0, GROUP_ROWS, &stmt, e))) {
-		int rc = quiet_step(&a->quiet, stmt);
+		int rc = suppress_step(&a->suppress, stmt);
 		sqlite3_reset(stmt);
 		done = (uint32_t)sqlite3_changes(a->connection->db);
 		if (rc != SQLITE_DONE && !can_force(a))

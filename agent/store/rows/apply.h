@@ -14,7 +14,7 @@
 #define DROVER_AGENT_STORE_ROWS_APPLY_H
 
 #include "agent/store/rows/dedup.h"
-#include "agent/store/rows/quiet.h"
+#include "agent/store/rows/suppress.h"
 #include "common/proto/record.h"
 
 struct apply_table;
@@ -24,7 +24,7 @@ typedef int applier_reached(void *ctx, uint64_t records, struct err *e);
 
 struct applier {
 	struct connection *connection;
-	struct quiet quiet;
+	struct suppression suppress;
 	uint32_t statements_max, statements_n;
 	struct apply_table **slots;
 	uint32_t tables_n;
@@ -64,8 +64,8 @@ int applier_init(struct applier *a, struct connection *c, uint32_t statements_ma
 /* Finalizes all statements. Call it before the connection is closed. */
 void applier_forget(struct applier *a);
 void applier_done(struct applier *a);
-/* Compiles its statements again, as quiet_prepare() describes. */
-int applier_prepare_quiet(struct applier *a, struct err *e);
+/* Compiles its statements again, as suppress_prepare() describes. */
+int applier_prepare_suppress(struct applier *a, struct err *e);
 
 struct applied {
 	uint64_t rows;

@@ -1,5 +1,5 @@
 /* Runs a write on a namespace's writer so that it can still be undone. Single requests, steps of
- * transactions, writes that run aside and offline writes all do it this way.
+ * transactions, writes that are offloaded and offline writes all do it this way.
  *
  * The caller points the capture at its records. After a successful attempt it releases the
  * savepoint, if run.began; otherwise it calls attempt_undo(). Then it calls run_done().

@@ -225,7 +225,7 @@ bool budget_wants_rollback(const struct namespace *ns)
 	const struct store *s = ns->store;
 	const struct disk_budget *b = s->o.budget;
 
-	if (!b || !b->measured || s->aside || s->offline_node || ns->not_retained)
+	if (!b || !b->measured || s->offload || s->offline_node || ns->not_retained)
 		return false;
 	return dirty_bytes(ns) > (b->scarce ? SMALL_BYTES / 4 : b->usable_bytes / 2);
 }

@@ -33,7 +33,7 @@ int define_begin(struct run *run, struct err *e)
 	connection_set_foreign_keys(run->c, false);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 1, NULL);
-	connection_limit(run->c, 0); /* it cannot run aside */
+	connection_limit(run->c, 0); /* it cannot be offloaded */
 	return 0;
 }
 

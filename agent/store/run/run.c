@@ -392,7 +392,7 @@ static int run_defining(struct run *run, struct statement *st, struct err *e)
 
 static int run_ddl(struct run *run, struct statement *st, struct err *e)
 {
-	connection_limit(run->c, 0); /* schema changes cannot run aside */
+	connection_limit(run->c, 0); /* schema changes cannot be offloaded */
 	/* A restore must accept the tables that earlier releases allowed. */
 	int code = brief(run) ? 0
 			      : portable_check_schema(run->ns->store,

@@ -327,7 +327,7 @@ static int sweep(struct gathering *g, struct err *e)
 	bool existed = g->exists;
 
 	/* A schema version that rises would make a long write begin again. */
-	if (g->run->ns->transactions.aside_n) {
+	if (g->run->ns->transactions.offload_n) {
 		atomic_store(&s->wanted, true);
 		return 0;
 	}

@@ -17,7 +17,7 @@
 
 #include "agent/store/sqlite/statement.h"
 
-#define CLASSIFY_FIRES "drover_fires" /* the function in the conditions of rows/quiet.h */
+#define CLASSIFY_FIRES "drover_fires" /* the function in the conditions of rows/suppress.h */
 
 /* What the authorizer reported while one statement was prepared. */
 struct classify {

@@ -47,7 +47,7 @@ struct connection {
 	const struct store_request *request; /* that is running, or NULL */
 	uint64_t required[8]; /* hashes of lists that my_require() has accepted for it */
 	bool internal;
-	bool compiles_no_write;	  /* the authorizer refuses changes of rows (rows/quiet.h) */
+	bool compiles_no_write;	  /* the authorizer refuses changes of rows (rows/suppress.h) */
 	struct classify *collect; /* the statement being prepared, or NULL */
 	int refusal_code;	  /* why the authorizer refused; 0: it did not */
 	char refusal[256];

@@ -11,7 +11,7 @@ static void audit_store(const struct store *s)
 	for (const struct transaction *t = s->transactions; t; t = t->next) {
 		all_n++;
 		if (!t->ns) {
-			INVARIANT(!t->owner.locks && !t->owner.waiter && !t->view && !t->aside);
+			INVARIANT(!t->owner.locks && !t->owner.waiter && !t->view && !t->offload);
 			continue;
 		}
 		open_n++;
@@ -30,7 +30,7 @@ static void audit_one(const struct transaction *t)
 
 	INVARIANT(x->history.oldest <= t->since);
 	INVARIANT(t->begun <= x->version && t->first <= x->version);
-	INVARIANT(t->wrote || (transact_bytes(t) == 0 && !t->aside && x->live != t));
+	INVARIANT(t->wrote || (transact_bytes(t) == 0 && !t->offload && x->live != t));
 	INVARIANT(!t->wrote || !t->view);
 	/* What it has written stays locked, or COMMIT could overwrite others' changes. */
 	INVARIANT(t->rows == 0 || t->owner.locks);
@@ -40,7 +40,7 @@ static void audit_one(const struct transaction *t)
 void audit_transactions(const struct namespace *ns)
 {
 	const struct transactions *x = &ns->transactions;
-	unsigned open_n = 0, aside_n = 0;
+	unsigned open_n = 0, offload_n = 0;
 	size_t rows_n = 0;
 
 	if (!INVARIANTS_ON)
@@ -51,10 +51,10 @@ void audit_transactions(const struct namespace *ns)
 			continue;
 		audit_one(t);
 		open_n++;
-		aside_n += t->aside != NULL;
+		offload_n += t->offload != NULL;
 		rows_n += t->owner.rows_n;
 	}
-	INVARIANT(open_n == x->open_n && aside_n == x->aside_n);
+	INVARIANT(open_n == x->open_n && offload_n == x->offload_n);
 	INVARIANT(rows_n == x->locks.rows_n);
 	INVARIANT(open_n > 0 || (x->locks.n == 0 && !x->locks.everything));
 	INVARIANT(!x->live || (x->live->ns == ns && ns->in_transaction));

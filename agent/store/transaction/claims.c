@@ -13,7 +13,7 @@
 
 /* In SQLite instructions, a few milliseconds. Other writers and COMMIT run a guard again. */
 #define GUARD_STEPS_MAX 100000
-#define ASIDE_FINDERS_MS 50
+#define OFFLOAD_FINDERS_MS 50
 
 struct claim {
 	struct run *run;
@@ -25,7 +25,7 @@ struct claim {
 	bool locking;	   /* its reads lock rows (SQL_LOCK, or SQL_LOCK_NESTED in a write) */
 	bool protects;	   /* it locks what it reads, and the absence of other rows */
 	bool missed;	   /* uncommitted rows might match one of its finders */
-	bool guarded;	   /* it runs aside, and has guards for all of them */
+	bool guarded;	   /* it is offloaded, and has guards for all of them */
 	bool finds_causes; /* it locks the rows that make it fail or skip a row */
 	struct duplicates duplicates;
 	uint64_t targets_n; /* the rows that lock_targets() found; UINT64_MAX: not known */
@@ -346,9 +346,9 @@ static bool is_exact(const struct claim *k, bool has_rows)
 	       (footprint_is_point(k->footprint) && !k->missed && has_rows);
 }
 
-/* A write that runs aside gets guards if its finders are quick, so that only phantoms make it run
- * again, and not every change of its tables. */
-static bool guard_aside(struct claim *k)
+/* A write that is offloaded gets guards if its finders are quick, so that only phantoms make it
+ * run again, and not every change of its tables. */
+static bool guard_offload(struct claim *k)
 {
 	const struct footprint *f = k->footprint;
 	struct run *run = k->run;
@@ -357,7 +357,7 @@ static bool guard_aside(struct claim *k)
 	struct err ignored;
 
 	meter_begin(&meter, run->c);
-	connection_limit(run->c, ASIDE_FINDERS_MS);
+	connection_limit(run->c, OFFLOAD_FINDERS_MS);
 	for (uint32_t i = 0; i < f->finders_n && guarded; i++)
 		guarded = find(k, &f->finders[i], f->finders[i].role != FINDER_TARGET, &ignored) ==
 				  0 &&
@@ -367,10 +367,11 @@ static bool guard_aside(struct claim *k)
 	return guarded;
 }
 
-/* A write that runs aside cannot see the lock table, so in a transaction it locks whole tables. */
-static void claim_aside(struct claim *k)
+/* A write that is offloaded cannot see the lock table, so in a transaction it locks whole tables.
+ */
+static void claim_offload(struct claim *k)
 {
-	k->guarded = guard_aside(k);
+	k->guarded = guard_offload(k);
 	add_trigger_locks(k);
 	if (k->run->step && k->protects && k->footprint->opaque)
 		add_all_tables(k, WRITE_SET_SHARES_TABLE);
@@ -424,7 +425,7 @@ int claims_run(struct run *run, struct statement *st, struct rd params, run_step
 	bool writes = st->kind == STATEMENT_WRITE,
 	     locking = run->r->sql->flags & (writes ? SQL_LOCK_NESTED : SQL_LOCK);
 
-	if (!ns || (!run->step && !ns->store->aside &&
+	if (!ns || (!run->step && !ns->store->offload &&
 		    (!ns->transactions.locks.n || !(writes || locking))))
 		return execute(run, st, e);
 	int code = footprint_of(&ns->schema, st, &run->descriptor, e);
@@ -451,10 +452,10 @@ int claims_run(struct run *run, struct statement *st, struct rd params, run_step
 			     : writes && k.level >= ISOLATION_REPEATABLE_READ;
 	/* A step at SERIALIZABLE locks whole tables instead. */
 	k.finds_causes =
-		writes && (run->step ? k.level != ISOLATION_SERIALIZABLE : !ns->store->aside);
+		writes && (run->step ? k.level != ISOLATION_SERIALIZABLE : !ns->store->offload);
 	functions_ask_locks(locking ? is_unlocked : NULL, &k);
-	if (ns->store->aside)
-		claim_aside(&k);
+	if (ns->store->offload)
+		claim_offload(&k);
 	else if (writes || locking)
 		code = before(&k, e);
 	if (!code && k.finds_causes && (k.footprint->ignores || k.footprint->trigger_skips_row))

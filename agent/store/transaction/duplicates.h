@@ -18,7 +18,7 @@
  *
  * A failed foreign key needs nothing more than the locks of the undone change (write_set.h).
  *
- * Threads: the store's, or the one that runs a write aside.
+ * Threads: the store's, or the one that runs an offloaded write.
  */
 #ifndef DROVER_AGENT_STORE_TRANSACTION_DUPLICATES_H
 #define DROVER_AGENT_STORE_TRANSACTION_DUPLICATES_H

@@ -7,7 +7,7 @@
  * Encoding, for each table in the order of first use: u64 table_hash(), then as varints `start`,
  * `first` less `start`, and `last` less `first`.
  *
- * Threads: the store's, or the one that runs a write aside.
+ * Threads: the store's, or the one that runs an offloaded write.
  */
 #ifndef DROVER_AGENT_STORE_TRANSACTION_GENERATED_H
 #define DROVER_AGENT_STORE_TRANSACTION_GENERATED_H

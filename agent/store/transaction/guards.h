@@ -6,7 +6,7 @@
  *   - At COMMIT the guards whose tables have changed run again (validate.h), and a phantom ends the
  *     transaction. This alone is the guarantee.
  *   - To make that rare, a writer runs the guards of others, and waits if one finds its rows. It
- *     does not if it is large or runs aside, and it runs a limited number.
+ *     does not if it is large or is offloaded, and it runs a limited number.
  *
  * Threads: the store's.
  */

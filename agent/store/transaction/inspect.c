@@ -79,7 +79,7 @@ void inspect_transactions(struct store *s, json_t *rows)
 		if (!t->ns)
 			continue;
 		json_t *row = row_new(&t->origin, t->ns->id, clock_mono_ms() - t->begun_ms);
-		json_object_set_new(row, "state", json_string(t->aside ? "running" : "idle"));
+		json_object_set_new(row, "state", json_string(t->offload ? "running" : "idle"));
 		json_object_set_new(row, "rows_locked", json_integer((json_int_t)t->owner.rows_n));
 		json_object_set_new(row, "rows_changed", json_integer((json_int_t)t->rows));
 		json_array_append_new(rows, row);

@@ -4,7 +4,7 @@
  * write_set_children_of() that value, and FOR UPDATE takes it exclusively for each key of the row.
  * A key with generated columns or expressions is not covered.
  *
- * Threads: the store's, or the one that runs a write aside.
+ * Threads: the store's, or the one that runs an offloaded write.
  */
 #ifndef DROVER_AGENT_STORE_TRANSACTION_PARENTS_H
 #define DROVER_AGENT_STORE_TRANSACTION_PARENTS_H

@@ -18,7 +18,7 @@
 #include "agent/store/transaction/transact.h"
 
 /* Sets r->status. *ret_done is false if the step must run like a write, so that it can continue
- * aside. A returned error concerns the whole batch. */
+ * offloaded. A returned error concerns the whole batch. */
 int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e);
 
 /* Fills r's results (isolation_rows) with the definitions of temporary tables and, if `own`, the

@@ -45,9 +45,9 @@ static int hide_rows(struct run *run, const struct schema_table *t, int64_t star
 	if (!code && n && (n > REGENERATE_HIDDEN_MAX || run->ns->capture.large || t->duplicates))
 		code = refuse(e);
 	if (!code && n) {
-		namespace_quiet(run->ns, true);
+		namespace_suppress(run->ns, true);
 		code = own_sql_run(run->c, e, "DELETE %s", rows);
-		namespace_quiet(run->ns, false);
+		namespace_suppress(run->ns, false);
 	}
 	sqlite3_free(rows);
 	*ret_hides = n > 0;

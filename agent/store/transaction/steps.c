@@ -5,7 +5,7 @@
 #include "agent/store/rows/old_values.h"
 #include "agent/store/run/attempt.h"
 #include "agent/store/run/budget.h"
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/early.h"
 #include "agent/store/transaction/generated.h"
@@ -190,12 +190,12 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 			code = steps_abort(t, r, e);
 			continue;
 		}
-		if (r->sql->step != SQL_STEP_ROLLBACK && transact_is_away(t, r->aside)) {
+		if (r->sql->step != SQL_STEP_ROLLBACK && transact_is_away(t, r->offload)) {
 			r->status = err_set(&r->err, ERR_REFUSED,
 					    "its last statement is still running");
 			continue;
 		}
-		if (aside_is_wanted(r) || aside_is_back(r)) {
+		if (offload_is_wanted(r) || offload_is_back(r)) {
 			r->status = FOR_WRITER;
 			continue;
 		}
@@ -356,7 +356,7 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 		locks_undo(&t->owner, t->rows);
 	int code = attempt_undo(run, slice_of(NULL, 0), e);
 	if (!code && too_long) {
-		aside_want(r, first);
+		offload_want(r, first);
 	} else if (!code && first && r->status == ERR_LOCKED) {
 		/* It has read nothing yet, so the lock holder's commit is no conflict. */
 		code = transact_park(t->ns, e);
@@ -365,13 +365,13 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 	return code;
 }
 
-/* Running aside begins with applying all of the transaction's records, so it pays only for a step
- * that takes longer than that. */
+/* An offloaded run begins with applying all of the transaction's records, so it pays only for a
+ * step that takes longer than that. */
 static uint32_t busy_ms_max(const struct transaction *t, const struct store_request *r)
 {
 	uint32_t ms = t->ns->store->o.busy_ms_max;
 
-	if (!ms || r->aside || r->sql->flags & SQL_LOCK || t->parts)
+	if (!ms || r->offload || r->sql->flags & SQL_LOCK || t->parts)
 		return 0;
 	return ms + (uint32_t)(t->rows / APPLIED_ROWS_PER_MS);
 }
@@ -460,9 +460,9 @@ static int run_on_writer(struct transaction *t, struct store_request *r, uint64_
 {
 	bool first = !t->dated, done = false, fresh = !r->sql->ids.n;
 
-	if (aside_is_back(r))
-		return aside_take_step(t, r, e);
-	int code = r->sql->flags & SQL_PLAIN && !r->aside ? plain_read(t, r, &done, e) : 0;
+	if (offload_is_back(r))
+		return offload_take_step(t, r, e);
+	int code = r->sql->flags & SQL_PLAIN && !r->offload ? plain_read(t, r, &done, e) : 0;
 	if (code || done || (r->status = planned_check(r->sql, t->ns->defined, &r->err)))
 		return code;
 	for (bool all = !fresh || !partial_is_worthwhile(t), again = true; again && !code;

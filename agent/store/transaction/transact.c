@@ -3,7 +3,7 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/rows/large_write.h"
 #include "agent/store/snapshot/snapshot.h"
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/view.h"
@@ -17,7 +17,7 @@
 
 #define CHECKPOINT_MS 2 /* interval of checks whether a checkpoint still delays snapshots */
 #define LEFT_MS \
-	50 /* interval of checks whether an aside write was abandoned, or a sender is gone */
+	50 /* interval of checks whether an offloaded write was abandoned, or a sender is gone */
 #define OVER_MS 60000 /* how long an ended transaction is kept, so that its client can be told */
 
 static void unlink_one(struct store *s, struct transaction *t)
@@ -82,22 +82,22 @@ static void begin_to_write(struct transaction *t)
 	view_end(t);
 }
 
-void transact_goes_aside(struct transaction *t, struct aside *a)
+void transact_offload(struct transaction *t, struct offload *a)
 {
 	begin_to_write(t);
 	state_pin(t->ns);
-	t->ns->transactions.aside_n++;
-	t->aside = a;
+	t->ns->transactions.offload_n++;
+	t->offload = a;
 }
 
 void transact_is_back(struct transaction *t)
 {
-	if (!t->aside)
+	if (!t->offload)
 		return;
 	state_unpin(t->ns);
-	t->ns->transactions.aside_n--;
-	aside_end(t->aside);
-	t->aside = NULL;
+	t->ns->transactions.offload_n--;
+	offload_end(t->offload);
+	t->offload = NULL;
 }
 
 void transact_wrote_nothing(struct transaction *t)
@@ -107,11 +107,11 @@ void transact_wrote_nothing(struct transaction *t)
 	t->wrote = t->dated = false;
 }
 
-bool transact_is_away(struct transaction *t, const struct aside *a)
+bool transact_is_away(struct transaction *t, const struct offload *a)
 {
-	if (t->aside && aside_was_left(t->aside))
+	if (t->offload && offload_was_left(t->offload))
 		transact_is_back(t);
-	return t->aside && t->aside != a;
+	return t->offload && t->offload != a;
 }
 
 void transact_end(struct transaction *t, bool committed, const char *why)
@@ -217,15 +217,15 @@ static int begin(struct namespace *ns, uint64_t client, uint64_t number, struct 
 	return 0;
 }
 
-int transact_begin_aside(struct namespace *ns, struct aside *a, struct transaction **ret,
-			 struct err *e)
+int transact_begin_offload(struct namespace *ns, struct offload *a, struct transaction **ret,
+			   struct err *e)
 {
 	struct transaction *t;
 	int code = begin(ns, 0, 0, &t, e); /* no client has the id 0 */
 
 	if (code)
 		return code;
-	transact_goes_aside(t, a);
+	transact_offload(t, a);
 	*ret = t;
 	return 0;
 }
@@ -479,12 +479,12 @@ uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 		if (presence_is_gone(t->sender))
 			transact_abort(t, "the leader lost the connection to its client or the "
 					  "client's node");
-		bool runs_aside = t->aside && !aside_was_left(t->aside);
-		if ((runs_aside || t->sender) && look_ms < next_ms)
+		bool offloaded = t->offload && !offload_was_left(t->offload);
+		if ((offloaded || t->sender) && look_ms < next_ms)
 			next_ms = look_ms;
-		if (runs_aside)
+		if (offloaded)
 			continue;
-		if (t->aside && t->client == 0) {
+		if (t->offload && t->client == 0) {
 			transact_end(t, false, NULL);
 			continue;
 		}

@@ -37,10 +37,10 @@ struct transaction {
 	enum isolation level;
 	struct namespace *ns; /* NULL: it has ended */
 	struct transaction *next;
-	struct frozen *view;	/* its snapshot; NULL: none, or put off (view.h) */
-	struct aside *aside;	/* its last write runs there; or NULL */
-	bool awaits_checkpoint; /* namespace_view_begins() has refused its snapshot */
-	uint64_t begun;		/* version when it began: a snapshot must not be older */
+	struct frozen *view;	 /* its snapshot; NULL: none, or put off (view.h) */
+	struct offload *offload; /* its last write runs there; or NULL */
+	bool awaits_checkpoint;	 /* namespace_view_begins() has refused its snapshot */
+	uint64_t begun;		 /* version when it began: a snapshot must not be older */
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
 	bool dated;	/* `since` is one of those; until then, the stamp of its beginning */
 	bool wrote;	/* it uses the writer from now on */
@@ -84,17 +84,18 @@ int transact_find(struct namespace *ns, const struct sql_request *q, struct tran
 uint64_t transact_bytes(const struct transaction *t);
 /* Its reads come from a snapshot with this stamp. */
 void transact_date(struct transaction *t, uint64_t snapshot);
-/* Begins a transaction whose first write runs aside on the current state. ERR_LIMIT, ERR_NOMEM. */
-int transact_begin_aside(struct namespace *ns, struct aside *a, struct transaction **ret,
-			 struct err *e);
-/* Lets its next write run aside, on the current state plus what it has written. */
-void transact_goes_aside(struct transaction *t, struct aside *a);
+/* Begins a transaction whose first write is offloaded on the current state. ERR_LIMIT, ERR_NOMEM.
+ */
+int transact_begin_offload(struct namespace *ns, struct offload *a, struct transaction **ret,
+			   struct err *e);
+/* Lets its next write be offloaded, on the current state plus what it has written. */
+void transact_offload(struct transaction *t, struct offload *a);
 /* Call when that write has come back or was abandoned. */
 void transact_is_back(struct transaction *t);
 /* Call if its first write left no changes: it then counts as having neither read nor written. */
 void transact_wrote_nothing(struct transaction *t);
-/* Whether a write of this transaction other than `a` is running aside. */
-bool transact_is_away(struct transaction *t, const struct aside *a);
+/* Whether a write of this transaction other than `a` is offloaded. */
+bool transact_is_away(struct transaction *t, const struct offload *a);
 /* Releases everything it holds. `why` NULL: it is forgotten; else its client will be told.
  * `committed`: its changes have just become part of an entry. */
 void transact_end(struct transaction *t, bool committed, const char *why);
@@ -121,8 +122,8 @@ int transact_apply(struct transaction *t, uint64_t skip_tables, enum capture_mod
 
 /* Updates the list of savepoints for SAVEPOINT, RELEASE or ROLLBACK TO; undoes no write. */
 int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e);
-/* Executes SAVEPOINT, RELEASE and ROLLBACK TO as a step. ERR_IO: the step runs aside, where these
- * are not possible. */
+/* Executes SAVEPOINT, RELEASE and ROLLBACK TO as a step. ERR_IO: the step is offloaded, where
+ * these are not possible. */
 int transact_control(struct run *run, struct statement *st, struct err *e);
 
 /* Ends transactions that have been idle or open for too long, or whose sender is gone. Returns the

@@ -43,7 +43,7 @@
  *
  * No step may leave a dangling foreign key, not even a deferred one. Full-text and R-tree tables
  * keep state in the connection, so a step cannot write them (ERR_UNSUPPORTED). Automatic rowids:
- * reserve.h, ranges.h, regenerate.h. Long statements: aside.h. Many changes: large.h. Savepoints
+ * reserve.h, ranges.h, regenerate.h. Long statements: offload.h. Many changes: large.h. Savepoints
  * work between steps, each command in a request of its own; a rollback to one keeps the locks taken
  * since.
  *

@@ -267,8 +267,8 @@ int undo_batch_run(struct run *run, const struct sql_statement *q, struct err *e
 
 	if (code)
 		return code;
-	connection_limit(run->c, 0);	  /* it cannot run aside */
-	run->transaction->related = true; /* COMMIT may apply the rows again, and as quietly */
+	connection_limit(run->c, 0);	  /* it cannot be offloaded */
+	run->transaction->related = true; /* COMMIT may apply the rows again, and as suppressly */
 	/* Two runs that insert the same rows without a key would have no other lock in common. */
 	if (changes.s.n)
 		write_set_add(run->ns->capture.write_set, WRITE_SET_ROW, table_hash(UNDO_STATEMENT),

@@ -166,7 +166,7 @@ static void random_transactions_agree_with_sqlite(void **state)
 		assert_int_equal(send_as(f, 1, SQL_STEP_FIRST, NULL), 0);
 		for (int i = below(f, 40); i > 0; i--) {
 			random_step(f);
-			without_switches += ns->applier.quiet.ready;
+			without_switches += ns->applier.suppress.ready;
 			assert_true(ns->transactions.locks.rows_n <= ROW_LOCKS);
 			if (!alone)
 				disturb(f);

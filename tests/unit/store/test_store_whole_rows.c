@@ -5,7 +5,7 @@
  * statements.
  *
  * Needs: sampled */
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 #include "common/proto/change.h"
 #include "tests/unit/kits/seed.h"
 #include "tests/unit/kits/store_random.h"
@@ -45,8 +45,8 @@ struct texts {
 static struct rig g;
 static struct texts copy;
 static bool redefined; /* the current entry has changed rows without events */
-static bool goes_aside;
-static uint64_t seed_now, events, asides;
+static bool is_offloaded;
+static uint64_t seed_now, events, offloads;
 static const char *last_sql;
 
 static void add(struct texts *t, char *take_text)
@@ -236,16 +236,16 @@ static int send(uint64_t client, uint64_t transaction, enum sql_step step, const
 	while ((status = rig_execute(&g)) == ERR_BUSY || g.request.too_slow) {
 		if (g.request.awaits == AWAITS_FLUSH)
 			assert_int_equal(store_flush(g.leader, 0, &e), 0);
-		if (g.request.too_slow && !g.request.aside)
+		if (g.request.too_slow && !g.request.offload)
 			break; /* a query, whose result does not matter */
 		if (g.request.too_slow) {
-			store_aside_run(&g.request, 60000);
-			asides++;
+			store_offload_run(&g.request, 60000);
+			offloads++;
 		}
 		g.request.too_slow = false;
 	}
-	store_aside_leave(&g.request);
-	g.request.aside = NULL;
+	store_offload_leave(&g.request);
+	g.request.offload = NULL;
 	g.request.too_slow = g.request.large = false;
 	if (getenv("DROVER_SHOW"))
 		print_message("%u: %s -> %s\n", (unsigned)client, text ? text : "COMMIT",
@@ -264,7 +264,7 @@ static void must(const char *text)
 static bool is_late(void *ctx)
 {
 	(void)ctx;
-	return goes_aside;
+	return is_offloaded;
 }
 
 static void tune(struct store_options *o)
@@ -278,7 +278,7 @@ static void tune(struct store_options *o)
 static int set_up(void **state)
 {
 	(void)state;
-	goes_aside = false;
+	is_offloaded = false;
 	rig_open(&g, tune);
 	store_set_format(g.leader, (struct store_format){.whole_rows = true});
 	return 0;
@@ -311,7 +311,7 @@ static void random_round(void)
 							     : SQL_STEP_NEXT;
 		buf_clear(&sql);
 		bool defines = step != SQL_STEP_COMMIT && random_statement(&r, &sql);
-		goes_aside = random_chance(&r, 10);
+		is_offloaded = random_chance(&r, 10);
 		numbers[c] += step == SQL_STEP_FIRST;
 		int status = send(c, numbers[c], step, sql.len ? buf_str(&sql) : NULL);
 		open[c] = status != ERR_CONFLICT && step != SQL_STEP_COMMIT;
@@ -332,9 +332,9 @@ static void random_writes_keep_the_copy_right(void **state)
 		random_round();
 		tear_down(state);
 	}
-	print_message("%llu events, %llu writes aside\n", (unsigned long long)events,
-		      (unsigned long long)asides);
-	assert_true(seed || (events > 0 && asides > 0));
+	print_message("%llu events, %llu offloaded writes\n", (unsigned long long)events,
+		      (unsigned long long)offloads);
+	assert_true(seed || (events > 0 && offloads > 0));
 }
 
 static void numbers_keep_their_types(void **state)

@@ -3,13 +3,13 @@
 #include "agent/store/run/attempt.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/overlay.h"
-#include "agent/store/transaction/aside.h"
-#include "agent/store/transaction/aside_state.h"
+#include "agent/store/transaction/offload.h"
+#include "agent/store/transaction/offload_state.h"
 #include "agent/store/transaction/generated.h"
 #include "common/clock.h"
 
 /* Applies what the transaction has written before. */
-static int apply_own(struct aside *a, struct namespace *ns, struct err *e)
+static int apply_own(struct offload *a, struct namespace *ns, struct err *e)
 {
 	if (a->records.len <= a->items_at)
 		return 0;
@@ -21,7 +21,7 @@ static int apply_own(struct aside *a, struct namespace *ns, struct err *e)
 	return code;
 }
 
-static void capture_into(struct aside *a, struct namespace *ns)
+static void capture_into(struct offload *a, struct namespace *ns)
 {
 	struct capture *k = &ns->capture;
 
@@ -38,7 +38,7 @@ static void capture_into(struct aside *a, struct namespace *ns)
 	k->write_set->step = a->step;
 }
 
-static int run(struct aside *a, struct namespace *ns, struct store_request *r)
+static int run(struct offload *a, struct namespace *ns, struct store_request *r)
 {
 	struct run run = attempt_of(ns, r);
 
@@ -72,9 +72,9 @@ static bool is_own_trouble(int code)
 	return code == ERR_IO || code == ERR_CORRUPT || code == ERR_NOMEM || code == ERR_DISK_FULL;
 }
 
-void store_aside_run(struct store_request *r, uint64_t left_ms)
+void store_offload_run(struct store_request *r, uint64_t left_ms)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 	struct overlay *o = NULL;
 	struct namespace ns;
 
@@ -83,7 +83,7 @@ void store_aside_run(struct store_request *r, uint64_t left_ms)
 		a->o.statement_ms_max = left_ms > 0 ? (uint32_t)left_ms : 1;
 	a->status = overlay_new(&o, pinned_frames(a->pinned), a->vfs, &a->err);
 	if (!a->status) {
-		struct store s = {.o = a->o, .aside = true};
+		struct store s = {.o = a->o, .offload = true};
 		a->status = state_open_private(&s, &ns, a->ns, overlay_vfs(o), &a->err);
 		if (!a->status)
 			a->status = apply_own(a, &ns, &a->err);
@@ -103,5 +103,5 @@ void store_aside_run(struct store_request *r, uint64_t left_ms)
 	a->results = r->results;
 	a->results_n = r->results_n;
 	buf_init(&r->results, a->results.max);
-	a->state = ASIDE_BACK;
+	a->state = OFFLOAD_BACK;
 }

@@ -1,5 +1,5 @@
-/* Writes that take long go on aside: what others do meanwhile, and what becomes of both. */
-#include "agent/store/transaction/aside.h"
+/* Writes that take long are offloaded: what others do meanwhile, and what becomes of both. */
+#include "agent/store/transaction/offload.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/transaction.h"
 #include "tests/unit/kits/store_rig.h"
@@ -37,7 +37,7 @@ struct write {
 	struct buf message;
 	struct sql_request sql;
 	struct store_request request;
-	unsigned runs; /* aside */
+	unsigned runs; /* offloaded */
 };
 
 static void init(struct write *w, struct rig *g, struct sql_request head, const char *text)
@@ -72,7 +72,7 @@ static void step_init(struct write *w, struct rig *g, enum sql_step step, const 
 
 static void write_done(struct write *w)
 {
-	store_aside_leave(&w->request);
+	store_offload_leave(&w->request);
 	buf_done(&w->message);
 	buf_done(&w->request.results);
 }
@@ -100,13 +100,13 @@ static int turn(struct write *w)
 	return status;
 }
 
-/* Until it is to be run aside. */
+/* Until it is to be offloaded. */
 static void begin(struct write *w)
 {
 	while (turn(w) == ERR_BUSY)
 		;
 	if (w->request.status || !w->request.too_slow)
-		fail_msg("it does not go aside: %s",
+		fail_msg("it does not get offloaded: %s",
 			 w->request.status ? w->request.err.text : "done");
 }
 
@@ -117,7 +117,7 @@ static int finish(struct write *w)
 
 	do {
 		if (w->request.too_slow) {
-			store_aside_run(&w->request, 60000);
+			store_offload_run(&w->request, 60000);
 			w->request.too_slow = false;
 			w->runs++;
 		}
@@ -141,7 +141,7 @@ static void a_plan_that_is_outdated_meanwhile_does_not_run(void **state)
 					   .schema = g.log_n};
 		init(&w, &g, head, "UPDATE t SET v = v + " LONG);
 		assert_int_equal(turn(&w), ERR_BUSY);
-		assert_true(aside_is_wanted(&w.request));
+		assert_true(offload_is_wanted(&w.request));
 		rig_must(&g, "ALTER TABLE t ADD COLUMN x");
 		assert_int_equal(finish(&w), ERR_OUTDATED);
 		write_done(&w);
@@ -168,7 +168,7 @@ static void others_write_while_it_runs(void **state)
 	rig_same(&g);
 	/* Sent again, it is not done again. */
 	size_t answer = w.request.results.len;
-	store_aside_leave(&w.request);
+	store_offload_leave(&w.request);
 	assert_int_equal(turn(&w), 0);
 	assert_int_not_equal(w.request.duplicate_of, 0);
 	assert_int_equal(w.request.results.len, answer);
@@ -207,7 +207,7 @@ static void it_is_run_again_when_its_rows_were_changed(void **state)
 	write_init(&w, &g, "UPDATE t SET v = v + " LONG);
 	begin(&w);
 	rig_must(&g, "UPDATE t SET v = 100 WHERE id = 1");
-	store_aside_run(&w.request, 60000);
+	store_offload_run(&w.request, 60000);
 	w.request.too_slow = false;
 	begin(&w);
 	/* Now its table is locked for others, and no other one. */
@@ -324,7 +324,7 @@ static void definitions_and_full_text_go_to_the_writer(void **state)
 	write_done(&w);
 	write_init(&w, &g, "CREATE TABLE made AS SELECT v + " LONG " AS v FROM t");
 	assert_int_equal(turn(&w), 0);
-	assert_null(w.request.aside);
+	assert_null(w.request.offload);
 	write_done(&w);
 	write_init(&w, &g, "UPDATE t SET v = v + " LONG "; CREATE INDEX made_later ON t(v)");
 	begin(&w);
@@ -427,7 +427,7 @@ static void one_that_is_given_up_leaves_nothing(void **state)
 	rig_close(&g);
 }
 
-static void many_short_statements_go_aside_too(void **state)
+static void many_short_statements_are_offloaded_too(void **state)
 {
 	static struct rig g;
 	static char text[400000];
@@ -466,7 +466,7 @@ static void step(struct rig *g, enum sql_step step, const char *text, int status
 	write_done(&w);
 }
 
-static void a_step_goes_aside_with_what_was_written_before(void **state)
+static void a_step_is_offloaded_with_what_was_written_before(void **state)
 {
 	static struct rig g;
 	struct write w;
@@ -700,8 +700,8 @@ int main(void)
 		cmocka_unit_test(an_error_is_its_answer),
 		cmocka_unit_test(one_whose_rows_are_slow_to_find_succeeds),
 		cmocka_unit_test(one_that_is_given_up_leaves_nothing),
-		cmocka_unit_test(many_short_statements_go_aside_too),
-		cmocka_unit_test(a_step_goes_aside_with_what_was_written_before),
+		cmocka_unit_test(many_short_statements_are_offloaded_too),
+		cmocka_unit_test(a_step_is_offloaded_with_what_was_written_before),
 		cmocka_unit_test(rows_keep_their_table_after_a_long_step_in_another),
 		cmocka_unit_test(a_step_locks_its_duplicate),
 		cmocka_unit_test(a_step_meets_others),

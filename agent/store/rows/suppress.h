@@ -17,36 +17,36 @@
  *
  * Threads: the connection's.
  */
-#ifndef DROVER_AGENT_STORE_ROWS_QUIET_H
-#define DROVER_AGENT_STORE_ROWS_QUIET_H
+#ifndef DROVER_AGENT_STORE_ROWS_SUPPRESS_H
+#define DROVER_AGENT_STORE_ROWS_SUPPRESS_H
 
 #include "agent/store/sqlite/connection.h"
 
-enum quiet_rule { QUIET_TRIGGERS = 1, QUIET_FOREIGN_KEYS = 2 };
+enum suppress_rule { SUPPRESS_TRIGGERS = 1, SUPPRESS_FOREIGN_KEYS = 2 };
 
-struct quiet {
+struct suppression {
 	struct connection *connection;
 	bool ready;
-	bool active;	   /* between quiet_begin() and quiet_end() */
-	unsigned needed;   /* enum quiet_rule: what must not act meanwhile */
+	bool active;	   /* between suppress_begin() and suppress_end() */
+	unsigned needed;   /* enum suppress_rule: what must not act meanwhile */
 	unsigned switched; /* … and what is switched off for that */
 	uint64_t waste;	   /* what being ready would have saved, in compilations of a statement */
 };
 
-void quiet_begin(struct quiet *q, unsigned needed);
-void quiet_end(struct quiet *q);
-/* For other statements than the applier's: uses the switches until quiet_end(). */
-void quiet_switch(struct quiet *q, unsigned rules);
+void suppress_begin(struct suppression *q, unsigned needed);
+void suppress_end(struct suppression *q);
+/* For other statements than the applier's: uses the switches until suppress_end(). */
+void suppress_switch(struct suppression *q, unsigned rules);
 
 /* The applier calls this before it compiles a statement or changes the schema. */
-void quiet_fall_back(struct quiet *q);
+void suppress_fall_back(struct suppression *q);
 /* sqlite3_step() for the applier's statements. */
-int quiet_step(struct quiet *q, sqlite3_stmt *stmt);
+int suppress_step(struct suppression *q, sqlite3_stmt *stmt);
 
-/* Whether quiet_prepare() is worth compiling so many statements and definitions. */
-bool quiet_is_due(const struct quiet *q, uint64_t compilations);
+/* Whether suppress_prepare() is worth compiling so many statements and definitions. */
+bool suppress_is_due(const struct suppression *q, uint64_t compilations);
 /* Call it outside of a transaction, when the connection may write. compile() replaces all of the
  * applier's statements. After an error, the caller must roll back or close the connection. */
-int quiet_prepare(struct quiet *q, void (*compile)(void *ctx), void *ctx, struct err *e);
+int suppress_prepare(struct suppression *q, void (*compile)(void *ctx), void *ctx, struct err *e);
 
 #endif

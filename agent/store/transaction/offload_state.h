@@ -1,21 +1,22 @@
-/* Internal state of a write that runs aside. aside.c begins and ends it, aside_run.c runs it. */
-#ifndef DROVER_AGENT_STORE_TRANSACTION_ASIDE_STATE_H
-#define DROVER_AGENT_STORE_TRANSACTION_ASIDE_STATE_H
+/* Internal state of a write that is offloaded. offload.c begins and ends it, offload_run.c runs
+ * it. */
+#ifndef DROVER_AGENT_STORE_TRANSACTION_OFFLOAD_STATE_H
+#define DROVER_AGENT_STORE_TRANSACTION_OFFLOAD_STATE_H
 
 #include "agent/store/sqlite/pinned.h"
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 
-enum aside_state {
-	ASIDE_WANTED, /* … or is running */
-	ASIDE_BACK,
-	ASIDE_REFUSED, /* must run on the writer */
+enum offload_state {
+	OFFLOAD_WANTED, /* … or is running */
+	OFFLOAD_BACK,
+	OFFLOAD_REFUSED, /* must run on the writer */
 };
 
-struct aside {
+struct offload {
 	atomic_uint owners; /* the request, and its transaction while that is open */
 	atomic_bool over;   /* the transaction has ended, so the run is useless */
 	atomic_bool left;   /* the request was abandoned; nobody will commit it */
-	enum aside_state state;
+	enum offload_state state;
 	uint64_t client, sequence; /* of the request */
 	unsigned tries;		   /* how many tries others' changes have invalidated */
 	bool step;	/* of a transaction over several requests: `records` begins with that

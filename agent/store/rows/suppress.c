@@ -1,4 +1,4 @@
-#include "agent/store/rows/quiet.h"
+#include "agent/store/rows/suppress.h"
 
 #include "agent/store/schema/schema.h"
 #include "agent/store/schema/text.h"
@@ -11,10 +11,10 @@
 #define PREPARE_COMPILATIONS 16
 
 /* Returns whether it was on. A negative value changes nothing. */
-static bool set_switch(struct quiet *q, enum quiet_rule rule, int on)
+static bool set_switch(struct suppression *q, enum suppress_rule rule, int on)
 {
-	int option = rule == QUIET_TRIGGERS ? SQLITE_DBCONFIG_ENABLE_TRIGGER
-					    : SQLITE_DBCONFIG_ENABLE_FKEY;
+	int option = rule == SUPPRESS_TRIGGERS ? SQLITE_DBCONFIG_ENABLE_TRIGGER
+					       : SQLITE_DBCONFIG_ENABLE_FKEY;
 	int was = 0;
 
 	sqlite3_db_config(q->connection->db, option, -1, &was);
@@ -22,41 +22,41 @@ static bool set_switch(struct quiet *q, enum quiet_rule rule, int on)
 	return was;
 }
 
-void quiet_switch(struct quiet *q, unsigned rules)
+void suppress_switch(struct suppression *q, unsigned rules)
 {
-	for (unsigned rule = QUIET_TRIGGERS; rule <= QUIET_FOREIGN_KEYS; rule <<= 1)
+	for (unsigned rule = SUPPRESS_TRIGGERS; rule <= SUPPRESS_FOREIGN_KEYS; rule <<= 1)
 		if (rules & rule && set_switch(q, rule, false))
 			q->switched |= rule;
 }
 
-void quiet_begin(struct quiet *q, unsigned needed)
+void suppress_begin(struct suppression *q, unsigned needed)
 {
 	q->active = true;
 	q->needed = needed;
 	if (!q->ready)
-		quiet_fall_back(q);
+		suppress_fall_back(q);
 }
 
-void quiet_end(struct quiet *q)
+void suppress_end(struct suppression *q)
 {
-	for (unsigned rule = QUIET_TRIGGERS; rule <= QUIET_FOREIGN_KEYS; rule <<= 1)
+	for (unsigned rule = SUPPRESS_TRIGGERS; rule <= SUPPRESS_FOREIGN_KEYS; rule <<= 1)
 		if (q->switched & rule)
 			set_switch(q, rule, true);
 	q->active = false;
 	q->needed = q->switched = 0;
 }
 
-void quiet_fall_back(struct quiet *q)
+void suppress_fall_back(struct suppression *q)
 {
 	unsigned before = q->switched;
 
 	q->ready = false;
-	quiet_switch(q, q->needed);
+	suppress_switch(q, q->needed);
 	if (q->switched != before)
 		q->waste += SWITCH_COMPILATIONS;
 }
 
-int quiet_step(struct quiet *q, sqlite3_stmt *stmt)
+int suppress_step(struct suppression *q, sqlite3_stmt *stmt)
 {
 	q->connection->compiles_no_write = q->ready;
 	int rc = sqlite3_step(stmt);
@@ -64,18 +64,18 @@ int quiet_step(struct quiet *q, sqlite3_stmt *stmt)
 	if (rc != SQLITE_AUTH || !q->ready)
 		return rc;
 	sqlite3_reset(stmt);
-	quiet_fall_back(q);
+	suppress_fall_back(q);
 	return sqlite3_step(stmt);
 }
 
-bool quiet_is_due(const struct quiet *q, uint64_t compilations)
+bool suppress_is_due(const struct suppression *q, uint64_t compilations)
 {
 	return q->waste >= PREPARE_COMPILATIONS + compilations;
 }
 
 static void fires(sqlite3_context *ctx, int argc, sqlite3_value **argv)
 {
-	const struct quiet *q = sqlite3_user_data(ctx);
+	const struct suppression *q = sqlite3_user_data(ctx);
 
 	(void)argc;
 	(void)argv;
@@ -129,7 +129,7 @@ static int edit_triggers(struct connection *c, struct err *e)
 	return code;
 }
 
-static int load_triggers(struct quiet *q, struct err *e)
+static int load_triggers(struct suppression *q, struct err *e)
 {
 	struct connection *c = q->connection;
 
@@ -143,14 +143,14 @@ static int load_triggers(struct quiet *q, struct err *e)
 }
 
 /* Returns whether it has worked. */
-static bool set_foreign_keys_without_expiry(struct quiet *q, bool on)
+static bool set_foreign_keys_without_expiry(struct suppression *q, bool on)
 {
 	sqlite3_stmt *never_run = NULL;
 	struct err ignored;
 
 	own_sql_prepare(q->connection, &never_run, &ignored, "PRAGMA foreign_keys=%d", on);
 	sqlite3_finalize(never_run);
-	return set_switch(q, QUIET_FOREIGN_KEYS, -1) == on;
+	return set_switch(q, SUPPRESS_FOREIGN_KEYS, -1) == on;
 }
 
 static void report_failure(void)
@@ -164,10 +164,10 @@ static void report_failure(void)
 			 sqlite3_libversion());
 }
 
-int quiet_prepare(struct quiet *q, void (*compile)(void *ctx), void *ctx, struct err *e)
+int suppress_prepare(struct suppression *q, void (*compile)(void *ctx), void *ctx, struct err *e)
 {
 	struct connection *c = q->connection;
-	bool checks = set_switch(q, QUIET_FOREIGN_KEYS, -1);
+	bool checks = set_switch(q, SUPPRESS_FOREIGN_KEYS, -1);
 	sqlite3_stmt *witness = NULL;
 	struct err ignored;
 
@@ -185,7 +185,7 @@ int quiet_prepare(struct quiet *q, void (*compile)(void *ctx), void *ctx, struct
 			   !sqlite3_stmt_status(witness, SQLITE_STMTSTATUS_REPREPARE, false);
 	}
 	sqlite3_finalize(witness);
-	set_switch(q, QUIET_FOREIGN_KEYS, checks);
+	set_switch(q, SUPPRESS_FOREIGN_KEYS, checks);
 	if (!q->ready)
 		report_failure();
 	return code;

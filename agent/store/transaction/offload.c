@@ -1,9 +1,9 @@
-#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/offload.h"
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/attempt.h"
 #include "agent/store/run/numbering.h"
-#include "agent/store/transaction/aside_state.h"
+#include "agent/store/transaction/offload_state.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/inspect.h"
@@ -18,7 +18,7 @@
 
 #define TRIES_MAX 2
 
-static void forget_run(struct aside *a)
+static void forget_run(struct offload *a)
 {
 	pinned_free(a->pinned);
 	a->pinned = NULL;
@@ -30,7 +30,7 @@ static void forget_run(struct aside *a)
 	a->unfit = a->refused = a->too_large = false;
 }
 
-static void let_go(struct aside *a)
+static void let_go(struct offload *a)
 {
 	if (atomic_fetch_sub(&a->owners, 1) > 1)
 		return;
@@ -40,34 +40,34 @@ static void let_go(struct aside *a)
 	free(a);
 }
 
-void store_aside_leave(struct store_request *r)
+void store_offload_leave(struct store_request *r)
 {
-	if (!r->aside)
+	if (!r->offload)
 		return;
-	atomic_store(&r->aside->left, true);
-	let_go(r->aside);
-	r->aside = NULL;
+	atomic_store(&r->offload->left, true);
+	let_go(r->offload);
+	r->offload = NULL;
 }
 
-void aside_end(struct aside *a)
+void offload_end(struct offload *a)
 {
 	atomic_store(&a->over, true);
 	let_go(a);
 }
 
-bool aside_was_left(const struct aside *a)
+bool offload_was_left(const struct offload *a)
 {
 	return atomic_load(&a->left);
 }
 
-bool aside_is_wanted(const struct store_request *r)
+bool offload_is_wanted(const struct store_request *r)
 {
-	return r->aside && r->aside->state == ASIDE_WANTED;
+	return r->offload && r->offload->state == OFFLOAD_WANTED;
 }
 
-bool aside_is_back(const struct store_request *r)
+bool offload_is_back(const struct store_request *r)
 {
-	return r->aside && r->aside->state == ASIDE_BACK;
+	return r->offload && r->offload->state == OFFLOAD_BACK;
 }
 
 /* Puts the request at the front of the queue again, to run after a flush. */
@@ -77,36 +77,36 @@ static void try_later(struct store_request *r)
 	r->results_n = 0;
 }
 
-void aside_want(struct store_request *r, bool first)
+void offload_want(struct store_request *r, bool first)
 {
-	r->aside = calloc(1, sizeof *r->aside);
-	if (!r->aside) {
+	r->offload = calloc(1, sizeof *r->offload);
+	if (!r->offload) {
 		r->status = err_set(&r->err, ERR_NOMEM, "no memory for a slow statement");
 		return;
 	}
-	MARK(write_goes_aside);
-	atomic_init(&r->aside->owners, 1);
-	r->aside->first = first;
-	r->aside->client = r->sql->client;
-	r->aside->sequence = r->sql->sequence;
+	MARK(write_is_offloaded);
+	atomic_init(&r->offload->owners, 1);
+	r->offload->first = first;
+	r->offload->client = r->sql->client;
+	r->offload->sequence = r->sql->sequence;
 	try_later(r);
 }
 
 static void refuse(struct store_request *r)
 {
-	MARK(write_refused_aside);
-	forget_run(r->aside);
-	r->aside->state = ASIDE_REFUSED;
+	MARK(write_refused_offload);
+	forget_run(r->offload);
+	r->offload->state = OFFLOAD_REFUSED;
 	try_later(r);
 }
 
-bool aside_is_doing(const struct namespace *ns, struct store_request *r)
+bool offload_is_doing(const struct namespace *ns, struct store_request *r)
 {
 	const struct sql_request *q = r->sql;
-	const struct transaction *t = ns->transactions.aside_n ? ns->store->transactions : NULL;
+	const struct transaction *t = ns->transactions.offload_n ? ns->store->transactions : NULL;
 
-	while (t && !(t->aside && t->ns == ns && t->aside != r->aside &&
-		      t->aside->client == q->client && t->aside->sequence == q->sequence))
+	while (t && !(t->offload && t->ns == ns && t->offload != r->offload &&
+		      t->offload->client == q->client && t->offload->sequence == q->sequence))
 		t = t->next;
 	if (!t || !q->client || !q->sequence)
 		return false;
@@ -118,7 +118,7 @@ bool aside_is_doing(const struct namespace *ns, struct store_request *r)
  * reads or writes, so that it cannot happen again. */
 static int lock_tables(struct transaction *t, struct store_request *r, struct err *e)
 {
-	const struct write_set *used = &r->aside->write_set;
+	const struct write_set *used = &r->offload->write_set;
 	struct write_set tables = {0};
 
 	for (size_t i = 0; i < used->n; i++)
@@ -127,7 +127,7 @@ static int lock_tables(struct transaction *t, struct store_request *r, struct er
 								  : WRITE_SET_SHARES_TABLE,
 				used->items[i].table);
 	/* Outside of transactions, `t` ends if a lock is unavailable, so it cannot wait for one. */
-	int code = claims_admit(t->ns, r->aside->step ? t : NULL, r, &tables, e);
+	int code = claims_admit(t->ns, r->offload->step ? t : NULL, r, &tables, e);
 	if (!code)
 		code = locks_take(&t->ns->transactions.locks, &tables, &t->owner,
 				  (struct lock_moment){0}, e);
@@ -135,7 +135,7 @@ static int lock_tables(struct transaction *t, struct store_request *r, struct er
 	return code;
 }
 
-static int pin(struct aside *a, struct namespace *ns, const struct sql_request *q, struct err *e)
+static int pin(struct offload *a, struct namespace *ns, const struct sql_request *q, struct err *e)
 {
 	struct store *s = ns->store;
 	char path[STORE_PATH_MAX];
@@ -154,7 +154,7 @@ static int pin(struct aside *a, struct namespace *ns, const struct sql_request *
 }
 
 /* Copies the run's input: the transaction's records so far, and the skipped numbers. */
-static int take_along(struct aside *a, const struct transaction *t, struct err *e)
+static int take_along(struct offload *a, const struct transaction *t, struct err *e)
 {
 	buf_init(&a->records, a->o.entry_bytes_max + TRANSACT_SPARE_BYTES);
 	if (t->records.len)
@@ -170,12 +170,12 @@ static int take_along(struct aside *a, const struct transaction *t, struct err *
 /* Finds the step's transaction; a request outside of transactions gets a new one. */
 static int find_or_make(struct namespace *ns, struct store_request *r, struct transaction **ret)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 	int code;
 
 	a->step = store_is_step(r->sql);
 	if (!a->step) {
-		code = transact_begin_aside(ns, a, ret, &r->err);
+		code = transact_begin_offload(ns, a, ret, &r->err);
 	} else {
 		code = transact_find(ns, r->sql, ret, &r->err);
 		if (code) {
@@ -185,7 +185,7 @@ static int find_or_make(struct namespace *ns, struct store_request *r, struct tr
 		}
 		if (a->first)
 			transact_wrote_nothing(*ret);
-		transact_goes_aside(*ret, a);
+		transact_offload(*ret, a);
 	}
 	if (code) {
 		refuse(r);
@@ -200,7 +200,7 @@ static int find_or_make(struct namespace *ns, struct store_request *r, struct tr
 /* Separates the write from its transaction. */
 static void detach(struct transaction *t)
 {
-	bool first = t->aside->first;
+	bool first = t->offload->first;
 
 	if (t->client == 0) {
 		transact_end(t, false, NULL);
@@ -214,7 +214,7 @@ static void detach(struct transaction *t)
 /* Requires that the namespace is flushed and nobody writes. */
 static void begin(struct namespace *ns, struct store_request *r)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 	struct transaction *t;
 	struct err e;
 
@@ -240,20 +240,20 @@ static void begin(struct namespace *ns, struct store_request *r)
 	}
 }
 
-int aside_begin(struct namespace *ns, struct store_request *const *requests, size_t n,
-		struct err *e)
+int offload_begin(struct namespace *ns, struct store_request *const *requests, size_t n,
+		  struct err *e)
 {
 	int code = 0;
 
 	for (size_t i = 0; i < n && !code; i++) {
 		struct store_request *r = requests[i];
 		/* A step may already have been told that its transaction has ended. */
-		if (!aside_is_wanted(r) || (store_is_step(r->sql) && r->status < 0))
+		if (!offload_is_wanted(r) || (store_is_step(r->sql) && r->status < 0))
 			continue;
 		r->wrote = r->settled = r->changed = r->too_slow = false;
 		r->duplicate_of = 0;
 		r->status = 0;
-		if (aside_is_doing(ns, r))
+		if (offload_is_doing(ns, r))
 			continue;
 		if (ns->speculative) {
 			try_later(r);
@@ -269,16 +269,16 @@ int aside_begin(struct namespace *ns, struct store_request *const *requests, siz
 /* Discards a run that a concurrent write invalidated. After TRIES_MAX, the writer runs it. */
 static void try_again(struct store_request *r)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 
-	MARK(write_aside_met_others);
+	MARK(write_offload_met_others);
 	forget_run(a);
-	a->state = ++a->tries < TRIES_MAX ? ASIDE_WANTED : ASIDE_REFUSED;
+	a->state = ++a->tries < TRIES_MAX ? OFFLOAD_WANTED : OFFLOAD_REFUSED;
 	try_later(r);
 }
 
 /* Checks whether its changes can be applied to the current state. */
-static bool is_current(struct transaction *t, const struct aside *a)
+static bool is_current(struct transaction *t, const struct offload *a)
 {
 	bool current = !history_affects(&t->ns->transactions.history, &a->write_set, a->since);
 	struct err e; /* a failure of the connection leaves the namespace broken */
@@ -295,18 +295,18 @@ static bool is_current(struct transaction *t, const struct aside *a)
 	return transact_park(t->ns, &e) == 0 && current;
 }
 
-static struct transaction *find(struct namespace *ns, const struct aside *a)
+static struct transaction *find(struct namespace *ns, const struct offload *a)
 {
 	struct transaction *t = ns->store->transactions;
 
-	while (t && t->aside != a)
+	while (t && t->offload != a)
 		t = t->next;
 	return t;
 }
 
 static void give_results(struct store_request *r)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 
 	r->status = a->status;
 	r->err = a->err;
@@ -320,7 +320,7 @@ static void give_results(struct store_request *r)
 
 /* Whether the run must be checked against concurrent writes. In a transaction, an update that left
  * a row unchanged counts too, since the transaction may have read another value before. */
-static bool has_written(const struct transaction *t, const struct aside *a)
+static bool has_written(const struct transaction *t, const struct offload *a)
 {
 	return a->rows > (a->step ? t->rows : 0) ||
 	       (a->step && !write_set_only_reads(&a->write_set));
@@ -328,7 +328,7 @@ static bool has_written(const struct transaction *t, const struct aside *a)
 
 static void lock_refusal(struct transaction *t, struct store_request *r)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 
 	write_set_fail(&a->write_set);
 	guards_cut(&a->guards, 0);
@@ -351,7 +351,7 @@ static void lock_refusal(struct transaction *t, struct store_request *r)
 /* false: the request is answered already, or needs another try. */
 static bool takes_effect(struct transaction *t, struct store_request *r)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 	bool changed = has_written(t, a);
 
 	if (a->step && (a->too_large || a->records.len > large_records_max(t, r)))
@@ -383,7 +383,7 @@ static bool takes_effect(struct transaction *t, struct store_request *r)
 	return false;
 }
 
-static void take_records(struct transaction *t, struct aside *a)
+static void take_records(struct transaction *t, struct offload *a)
 {
 	/* The new records have reassigned the table numbers that the writer remembers. */
 	if (t->ns->capture.out == &t->records)
@@ -397,37 +397,37 @@ static void take_records(struct transaction *t, struct aside *a)
 	buf_init(&a->records, 0);
 }
 
-void aside_take(struct namespace *ns, struct store_request *r, struct transaction **ret)
+void offload_take(struct namespace *ns, struct store_request *r, struct transaction **ret)
 {
-	struct transaction *t = find(ns, r->aside);
+	struct transaction *t = find(ns, r->offload);
 
 	*ret = NULL;
 	if (!t) {
 		try_again(r);
 	} else if (takes_effect(t, r)) {
 		if (t->records.len == 0) /* otherwise an earlier attempt to commit took them */
-			take_records(t, r->aside);
+			take_records(t, r->offload);
 		*ret = t;
 	}
 }
 
-void aside_settle(struct namespace *ns, struct store_request *r)
+void offload_settle(struct namespace *ns, struct store_request *r)
 {
 	struct transactions *x = &ns->transactions;
 
 	if (r->status == ERR_CONFLICT)
 		try_again(r);
 	else if (!r->status)
-		history_add(&x->history, &r->aside->write_set);
+		history_add(&x->history, &r->offload->write_set);
 }
 
-int aside_take_step(struct transaction *t, struct store_request *r, struct err *e)
+int offload_take_step(struct transaction *t, struct store_request *r, struct err *e)
 {
-	struct aside *a = r->aside;
+	struct offload *a = r->offload;
 	struct suspects suspects = {0};
 	int code = 0;
 
-	if (t->aside != a) {
+	if (t->offload != a) {
 		try_again(r);
 		return 0;
 	}
