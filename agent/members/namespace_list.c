@@ -32,7 +32,11 @@ json_t *namespace_list_json(const struct namespace_list_row *row)
 	json_t *o = json_pack("{s:I,s:s,s:i,s:s*}", "id", (json_int_t)row->id, "name", row->name,
 			      "group", (int)row->group, "options",
 			      options.len ? buf_str(&options) : NULL);
-	json_object_set_new(o, "undo", json_boolean(namespace_options_undo(&row->options)));
+	bool has_old = namespace_options_undo(&row->options) ||
+		       row->options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL;
+	json_object_set_new(o, "undo",
+			    has_old || row->options.of[OPTION_UNDO] ? json_boolean(has_old)
+								    : json_null());
 	if (row->options.keep_log_after)
 		json_object_set_new(o, "keep_log_after",
 				    json_integer((json_int_t)row->options.keep_log_after));

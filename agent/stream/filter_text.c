@@ -22,7 +22,7 @@ static bool is_listed(const void *tables, struct slice name)
 /* SQLite's own tables have rows for each of the others. */
 static bool writes_catalog(const struct logged_sql *s)
 {
-	return s->verb == LOGGED_REDEFINE || s->verb == LOGGED_RENAME_INDEX ||
+	return s->verb == VERB_REDEFINE || s->verb == VERB_RENAME_INDEX ||
 	       (logged_sql_writes(s) && slice_begins_nocase(slice_str(s->table), "sqlite_"));
 }
 
@@ -41,15 +41,15 @@ enum filter_outcome filter_text(const struct stream_names *tables, struct slice 
 
 	bool listed = !s.table[0] || is_listed(tables, slice_str(s.table));
 	switch (s.verb) {
-	case LOGGED_CREATE_VIEW:
-	case LOGGED_DROP_VIEW:
-	case LOGGED_CREATE_TRIGGER:
-	case LOGGED_DROP_TRIGGER:
-	case LOGGED_MAINTAIN:
+	case VERB_CREATE_VIEW:
+	case VERB_DROP_VIEW:
+	case VERB_CREATE_TRIGGER:
+	case VERB_DROP_TRIGGER:
+	case VERB_MAINTAIN:
 		return FILTER_NOTHING;
-	case LOGGED_DROP_INDEX:
+	case VERB_DROP_INDEX:
 		return s.object[0] ? instead(own, "DROP INDEX", s.object, ret_sql) : FILTER_WHOLE;
-	case LOGGED_RENAME_TABLE:
+	case VERB_RENAME_TABLE:
 		if (s.new_name[0] && listed != is_listed(tables, slice_str(s.new_name)))
 			return listed ? instead(own, "DROP TABLE", s.table, ret_sql)
 				      : FILTER_SNAPSHOT;

@@ -2,6 +2,7 @@
 
 #include "common/array.h"
 #include "common/json.h"
+#include "common/proto/logged_sql.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -89,6 +90,18 @@ static int count_change(void *ctx, const struct change_line *l, struct err *e)
 	return 0;
 }
 
+/* The statement as its client knows it, where the log has it in another form; else NULL. */
+static json_t *statement_of(const struct change_line *l)
+{
+	struct slice dropped = change_dropped_namespace(l);
+	struct logged_sql s;
+
+	if (dropped.n)
+		return json_sprintf("DROP DATABASE %.*s", (int)dropped.n, (const char *)dropped.p);
+	logged_sql_read(l->sql, &s);
+	return s.verb == VERB_TRUNCATE ? json_sprintf("TRUNCATE TABLE %s", s.table) : NULL;
+}
+
 static int take_change(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct change_finder *s = ctx;
@@ -111,6 +124,7 @@ static int take_change(void *ctx, const struct change_line *l, struct err *e)
 		json_object_set_new(change, "omitted", json_true());
 	}
 
+	json_object_set_new(change, "statement", statement_of(l));
 	if (c)
 		json_object_set_new(change, "rows",
 				    json_integer(lines == 1 ? (json_int_t)c->rows : 1));

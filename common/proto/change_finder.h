@@ -9,6 +9,8 @@
  * sets. A transaction in several entries is then folded in each, whatever the number and the limit,
  * and the caller adds them up.
  *
+ * A TRUNCATE, and the deletion of a database's row in group 0, have the client's "statement" too.
+ *
  * Threads: one for each finder.
  */
 #ifndef DROVER_COMMON_PROTO_CHANGE_FINDER_H

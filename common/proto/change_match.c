@@ -114,7 +114,7 @@ static bool table_matches(const char *wanted, const struct change_line *l,
 		return change_name_matches(l->table, wanted);
 	if (c->table[0] || !c->object[0])
 		return change_name_matches(slice_str(c->table), wanted) ||
-		       (c->verb == LOGGED_RENAME_TABLE &&
+		       (c->verb == VERB_RENAME_TABLE &&
 			change_name_matches(slice_str(c->new_name), wanted));
 	for (const char *dot = c->object; (dot = strchr(dot, '.')); dot++) {
 		if (change_name_matches(slice_of(c->object, (size_t)(dot - c->object)), wanted))
@@ -140,15 +140,30 @@ static bool has_phrase(struct slice sql, const char *phrase)
 	return false;
 }
 
+static bool drops_namespace(const struct change_line *l)
+{
+	return l->group == 0 && l->record && l->record->kind == RECORD_DELETE &&
+	       slice_is(l->table, "namespaces");
+}
+
+struct slice change_dropped_namespace(const struct change_line *l)
+{
+	struct record_value name;
+
+	return drops_namespace(l) && record_old_next(&(struct record_old){0}, l->record, &name)
+		       ? name.value.s
+		       : slice_str("");
+}
+
 static bool word_matches(const char *word, const struct change_line *l, const struct logged_sql *c)
 {
 	/* The log has a MySQL client's statement in other words. */
 	static const struct {
 		enum logged_verb verb;
 		const char *words;
-	} spellings[] = {{LOGGED_TRUNCATE, "TRUNCATE"},	    {LOGGED_TRUNCATE, "TRUNCATE TABLE"},
-			 {LOGGED_DROP_TABLE, "DROP TABLE"}, {LOGGED_DROP_VIEW, "DROP TABLE"},
-			 {LOGGED_REDEFINE, "ALTER TABLE"},  {LOGGED_RENAME_TABLE, "RENAME TABLE"}};
+	} spellings[] = {{VERB_TRUNCATE, "TRUNCATE"},	  {VERB_TRUNCATE, "TRUNCATE TABLE"},
+			 {VERB_DROP_TABLE, "DROP TABLE"}, {VERB_DROP_VIEW, "DROP TABLE"},
+			 {VERB_REDEFINE, "ALTER TABLE"},  {VERB_RENAME_TABLE, "RENAME TABLE"}};
 	struct slice table = c ? slice_str(c->table) : l->table;
 	char text[SQL_NAMESPACE_MAX + LOGGED_NAME_BYTES];
 
@@ -157,9 +172,9 @@ static bool word_matches(const char *word, const struct change_line *l, const st
 		if (c->verb == spellings[i].verb && strcasestr(text, word))
 			return true;
 	}
-	if (l->group == 0 && l->record && l->record->kind == RECORD_DELETE &&
-	    slice_is(table, "namespaces") &&
-	    (strcasestr("DROP DATABASE", word) || strcasestr("DROP NAMESPACE", word)))
+	if (drops_namespace(l) &&
+	    (strcasestr("DROP DATABASE", word) || strcasestr("DROP NAMESPACE", word) ||
+	     has_phrase(change_dropped_namespace(l), word)))
 		return true;
 	snprintf(text, sizeof text, "%s.%.*s", l->namespace, (int)table.n,
 		 table.n ? (const char *)table.p : "");
@@ -190,8 +205,8 @@ bool change_match(const struct change_terms *t, const struct change_line *l)
 		logged_sql_read(l->sql, &statement);
 		c = &statement;
 	}
-	if (c && t->rows && c->verb != LOGGED_DROP_TABLE && c->verb != LOGGED_DROP_VIEW &&
-	    c->verb != LOGGED_TRUNCATE)
+	if (c && t->rows && c->verb != VERB_DROP_TABLE && c->verb != VERB_DROP_VIEW &&
+	    c->verb != VERB_TRUNCATE)
 		return false;
 	if (t->table[0] && !table_matches(t->table, l, c) &&
 	    !table_matches(unqualified(t->table, l), l, c))

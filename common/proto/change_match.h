@@ -22,5 +22,8 @@ struct change_terms {
 
 struct change_terms change_match_terms(const json_t *query);
 bool change_match(const struct change_terms *t, const struct change_line *l);
+/* The name of the database that a change in group 0 drops; empty: it drops none, or the log lacks
+ * the name. */
+struct slice change_dropped_namespace(const struct change_line *l);
 
 #endif

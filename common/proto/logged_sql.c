@@ -35,25 +35,25 @@ static void read_replacement(struct slice sql, size_t at, struct logged_sql *s)
 			name = t;
 		}
 	}
-	s->verb = slice_eq(type.text, slice_str("'table'")) ? LOGGED_REDEFINE : LOGGED_RENAME_INDEX;
-	copy_name(name, s->verb == LOGGED_REDEFINE ? s->table : s->object);
+	s->verb = slice_eq(type.text, slice_str("'table'")) ? VERB_REDEFINE : VERB_RENAME_INDEX;
+	copy_name(name, s->verb == VERB_REDEFINE ? s->table : s->object);
 }
 
 static void read_alter(struct slice sql, size_t at, struct logged_sql *s)
 {
 	take_name(sql, &at, s->table);
 	if (token_take(sql, &at, "RENAME TO")) {
-		s->verb = LOGGED_RENAME_TABLE;
+		s->verb = VERB_RENAME_TABLE;
 		copy_name(token_next(sql, &at), s->new_name);
 		return;
 	}
 	struct token action = token_next(sql, &at);
-	s->verb = token_is_word(action, "ADD")	  ? LOGGED_ADD_COLUMN
-		  : token_is_word(action, "DROP") ? LOGGED_DROP_COLUMN
-						  : LOGGED_RENAME_COLUMN;
+	s->verb = token_is_word(action, "ADD")	  ? VERB_ADD_COLUMN
+		  : token_is_word(action, "DROP") ? VERB_DROP_COLUMN
+						  : VERB_RENAME_COLUMN;
 	token_take(sql, &at, "COLUMN");
 	copy_name(token_next(sql, &at), s->object);
-	if (s->verb == LOGGED_RENAME_COLUMN && token_take(sql, &at, "TO"))
+	if (s->verb == VERB_RENAME_COLUMN && token_take(sql, &at, "TO"))
 		copy_name(token_next(sql, &at), s->new_name);
 }
 
@@ -63,48 +63,48 @@ static enum logged_verb take_verb(struct slice sql, size_t *at)
 		const char *words;
 		enum logged_verb verb;
 	} verbs[] = {
-		{"CREATE TABLE", LOGGED_CREATE_TABLE},
-		{"CREATE VIRTUAL TABLE", LOGGED_CREATE_VIRTUAL},
-		{"DROP TABLE", LOGGED_DROP_TABLE},
-		{"CREATE VIEW", LOGGED_CREATE_VIEW},
-		{"DROP VIEW", LOGGED_DROP_VIEW},
-		{"CREATE INDEX", LOGGED_CREATE_INDEX},
-		{"CREATE UNIQUE INDEX", LOGGED_CREATE_INDEX},
-		{"DROP INDEX", LOGGED_DROP_INDEX},
-		{"CREATE TRIGGER", LOGGED_CREATE_TRIGGER},
-		{"DROP TRIGGER", LOGGED_DROP_TRIGGER},
-		{"INSERT INTO", LOGGED_INSERT},
-		{"INSERT OR _ INTO", LOGGED_INSERT},
-		{"UPDATE OR _", LOGGED_UPDATE},
-		{"UPDATE", LOGGED_UPDATE},
-		{"DELETE FROM", LOGGED_DELETE},
-		{"PRAGMA", LOGGED_PRAGMA},
-		{"ANALYZE", LOGGED_MAINTAIN},
-		{"REINDEX", LOGGED_MAINTAIN},
-		{"VACUUM", LOGGED_VACUUM},
-		{"SELECT", LOGGED_SELECT},
+		{"CREATE TABLE", VERB_CREATE_TABLE},
+		{"CREATE VIRTUAL TABLE", VERB_CREATE_VIRTUAL},
+		{"DROP TABLE", VERB_DROP_TABLE},
+		{"CREATE VIEW", VERB_CREATE_VIEW},
+		{"DROP VIEW", VERB_DROP_VIEW},
+		{"CREATE INDEX", VERB_CREATE_INDEX},
+		{"CREATE UNIQUE INDEX", VERB_CREATE_INDEX},
+		{"DROP INDEX", VERB_DROP_INDEX},
+		{"CREATE TRIGGER", VERB_CREATE_TRIGGER},
+		{"DROP TRIGGER", VERB_DROP_TRIGGER},
+		{"INSERT INTO", VERB_INSERT},
+		{"INSERT OR _ INTO", VERB_INSERT},
+		{"UPDATE OR _", VERB_UPDATE},
+		{"UPDATE", VERB_UPDATE},
+		{"DELETE FROM", VERB_DELETE},
+		{"PRAGMA", VERB_PRAGMA},
+		{"ANALYZE", VERB_MAINTAIN},
+		{"REINDEX", VERB_MAINTAIN},
+		{"VACUUM", VERB_VACUUM},
+		{"SELECT", VERB_SELECT},
 	};
 
 	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
 		if (token_take(sql, at, verbs[i].words))
 			return verbs[i].verb;
-	return LOGGED_UNKNOWN;
+	return VERB_UNKNOWN;
 }
 
 static void read_names(struct slice sql, size_t at, struct logged_sql *s)
 {
-	if (s->verb >= LOGGED_CREATE_INDEX && s->verb <= LOGGED_DROP_TRIGGER) {
+	if (s->verb >= VERB_CREATE_INDEX && s->verb <= VERB_DROP_TRIGGER) {
 		take_name(sql, &at, s->object);
-		if ((s->verb == LOGGED_CREATE_INDEX || s->verb == LOGGED_CREATE_TRIGGER) &&
+		if ((s->verb == VERB_CREATE_INDEX || s->verb == VERB_CREATE_TRIGGER) &&
 		    token_seek(sql, &at, "ON"))
 			take_name(sql, &at, s->table);
-	} else if (s->verb == LOGGED_VACUUM) {
+	} else if (s->verb == VERB_VACUUM) {
 		token_take(sql, &at, "main");
-		s->verb = ends(sql, at) ? LOGGED_VACUUM : LOGGED_UNKNOWN;
-	} else if (s->verb != LOGGED_UNKNOWN && s->verb <= LOGGED_DELETE) {
+		s->verb = ends(sql, at) ? VERB_VACUUM : VERB_UNKNOWN;
+	} else if (s->verb != VERB_UNKNOWN && s->verb <= VERB_DELETE) {
 		take_name(sql, &at, s->table);
-		if (s->verb == LOGGED_DELETE && ends(sql, at))
-			s->verb = LOGGED_TRUNCATE;
+		if (s->verb == VERB_DELETE && ends(sql, at))
+			s->verb = VERB_TRUNCATE;
 	}
 }
 

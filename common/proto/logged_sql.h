@@ -6,7 +6,7 @@
  * A single statement does not show what a transaction has done to a table's rows and columns, for
  * example when it rebuilds the table. Use table_event.h for that.
  *
- * Any text is accepted. One that is not understood is LOGGED_UNKNOWN.
+ * Any text is accepted. One that is not understood is VERB_UNKNOWN.
  *
  * Threads: pure.
  */
@@ -18,31 +18,31 @@
 #define LOGGED_NAME_BYTES 512
 
 enum logged_verb {
-	LOGGED_UNKNOWN,
-	LOGGED_CREATE_TABLE,
-	LOGGED_CREATE_VIRTUAL,
-	LOGGED_DROP_TABLE,
-	LOGGED_RENAME_TABLE,
-	LOGGED_ADD_COLUMN,
-	LOGGED_DROP_COLUMN,
-	LOGGED_RENAME_COLUMN,
-	LOGGED_REDEFINE, /* it replaces the table's text (agent/store/schema/text.h) */
-	LOGGED_CREATE_VIEW,
-	LOGGED_DROP_VIEW,
-	LOGGED_CREATE_INDEX,
-	LOGGED_DROP_INDEX,
-	LOGGED_RENAME_INDEX,
-	LOGGED_CREATE_TRIGGER,
-	LOGGED_DROP_TRIGGER,
+	VERB_UNKNOWN,
+	VERB_CREATE_TABLE,
+	VERB_CREATE_VIRTUAL,
+	VERB_DROP_TABLE,
+	VERB_RENAME_TABLE,
+	VERB_ADD_COLUMN,
+	VERB_DROP_COLUMN,
+	VERB_RENAME_COLUMN,
+	VERB_REDEFINE, /* it replaces the table's text (agent/store/schema/text.h) */
+	VERB_CREATE_VIEW,
+	VERB_DROP_VIEW,
+	VERB_CREATE_INDEX,
+	VERB_DROP_INDEX,
+	VERB_RENAME_INDEX,
+	VERB_CREATE_TRIGGER,
+	VERB_DROP_TRIGGER,
 	/* Rows that each node computes itself, also in SQLite's own tables: */
-	LOGGED_INSERT,
-	LOGGED_UPDATE,
-	LOGGED_DELETE,
-	LOGGED_TRUNCATE, /* a DELETE without a condition */
-	LOGGED_PRAGMA,
-	LOGGED_MAINTAIN, /* ANALYZE, REINDEX */
-	LOGGED_VACUUM,
-	LOGGED_SELECT, /* a check of an online schema change */
+	VERB_INSERT,
+	VERB_UPDATE,
+	VERB_DELETE,
+	VERB_TRUNCATE, /* a DELETE without a condition */
+	VERB_PRAGMA,
+	VERB_MAINTAIN, /* ANALYZE, REINDEX */
+	VERB_VACUUM,
+	VERB_SELECT, /* a check of an online schema change */
 };
 
 /* A name that the statement lacks is empty, and one that is too long is cut. */
@@ -58,12 +58,12 @@ void logged_sql_read(struct slice sql, struct logged_sql *ret_statement);
 /* Whether it changes a table's columns or definition, apart from its name. */
 static inline bool logged_sql_alters(const struct logged_sql *s)
 {
-	return s->verb >= LOGGED_ADD_COLUMN && s->verb <= LOGGED_REDEFINE;
+	return s->verb >= VERB_ADD_COLUMN && s->verb <= VERB_REDEFINE;
 }
 
 static inline bool logged_sql_writes(const struct logged_sql *s)
 {
-	return s->verb >= LOGGED_INSERT && s->verb <= LOGGED_TRUNCATE;
+	return s->verb >= VERB_INSERT && s->verb <= VERB_TRUNCATE;
 }
 
 static inline bool logged_sql_writes_counters(const struct logged_sql *s)

@@ -29,13 +29,13 @@ static void note_statement(json_t *losses, const struct loss_change *c)
 	struct logged_sql s;
 
 	logged_sql_read(c->text, &s);
-	if (s.verb == LOGGED_DROP_TABLE || s.verb == LOGGED_DROP_VIEW)
+	if (s.verb == VERB_DROP_TABLE || s.verb == VERB_DROP_VIEW)
 		note_loss(losses, c, s.table, LOSS_DROPPED);
-	else if (s.verb == LOGGED_TRUNCATE)
+	else if (s.verb == VERB_TRUNCATE)
 		note_loss(losses, c, s.table, LOSS_TRUNCATED);
 	else if (logged_sql_alters(&s))
 		note_loss(losses, c, s.table, LOSS_ALTERED);
-	else if (s.verb == LOGGED_RENAME_TABLE)
+	else if (s.verb == VERB_RENAME_TABLE)
 		note_refill(losses, s.new_name, LOSS_ALTERED);
 	else if (logged_sql_writes(&s))
 		note_refill(losses, s.table, LOSS_ALTERED);

@@ -48,27 +48,27 @@ static bool is_described(struct table_events_maker *m, const struct logged_sql *
 	/* The planner knows the definition of a per-user table, but not the users' tables. */
 	if (!m->planned || strchr(s->table, '@'))
 		return false;
-	if (m->described.n && s->verb == LOGGED_CREATE_TABLE)
+	if (m->described.n && s->verb == VERB_CREATE_TABLE)
 		strcpy(m->copy, s->table);
-	if (s->verb == LOGGED_REDEFINE || (m->copy[0] && strcmp(s->table, m->copy) == 0))
+	if (s->verb == VERB_REDEFINE || (m->copy[0] && strcmp(s->table, m->copy) == 0))
 		return true;
 	/* ALTER IGNORE deletes rows. */
-	return slice_is(m->described, s->table) && s->verb != LOGGED_RENAME_TABLE &&
-	       s->verb != LOGGED_DELETE;
+	return slice_is(m->described, s->table) && s->verb != VERB_RENAME_TABLE &&
+	       s->verb != VERB_DELETE;
 }
 
 /* false: the statement has no event. */
 static bool kind_of(const struct logged_sql *s, enum table_event_kind *ret_kind)
 {
-	if (s->verb == LOGGED_CREATE_TABLE || s->verb == LOGGED_CREATE_VIRTUAL)
+	if (s->verb == VERB_CREATE_TABLE || s->verb == VERB_CREATE_VIRTUAL)
 		*ret_kind = TABLE_CREATED;
-	else if (s->verb == LOGGED_DROP_TABLE)
+	else if (s->verb == VERB_DROP_TABLE)
 		*ret_kind = TABLE_DROPPED;
-	else if (s->verb == LOGGED_RENAME_TABLE)
+	else if (s->verb == VERB_RENAME_TABLE)
 		*ret_kind = TABLE_RENAMED;
-	else if (s->verb == LOGGED_TRUNCATE)
+	else if (s->verb == VERB_TRUNCATE)
 		*ret_kind = TABLE_EMPTIED;
-	else if (s->verb == LOGGED_REDEFINE || logged_sql_writes(s))
+	else if (s->verb == VERB_REDEFINE || logged_sql_writes(s))
 		*ret_kind = TABLE_REWRITTEN;
 	else if (logged_sql_alters(s))
 		*ret_kind = TABLE_ALTERED;
@@ -90,7 +90,7 @@ void table_events_add_statement(struct table_events_maker *m, struct slice sql)
 	if (!kind_of(&s, &kind) || is_described(m, &s))
 		return;
 
-	bool adds = s.verb == LOGGED_ADD_COLUMN;
+	bool adds = s.verb == VERB_ADD_COLUMN;
 	const struct column_change column = {.from = slice_str(adds ? "" : s.object),
 					     .to = slice_str(adds ? s.object : s.new_name)};
 	buf_init(&change, SIZE_MAX);

@@ -18,7 +18,7 @@ bool candidate_is_vacuum(struct slice text)
 	if (is_common(text))
 		return false;
 	logged_sql_read(text, &s);
-	return s.verb == LOGGED_VACUUM;
+	return s.verb == VERB_VACUUM;
 }
 
 /* The planner's definitions have one statement in each text. */
@@ -34,16 +34,16 @@ static bool find_in_definition(const struct sql_request *q, char *ret_name)
 		if (!statement.descriptor.kind)
 			legacy_statement_read(&statement, q->flags, NULL);
 		logged_sql_read(statement.text, &s);
-		if (s.verb == LOGGED_CREATE_INDEX || s.verb == LOGGED_DROP_COLUMN ||
-		    s.verb == LOGGED_DROP_TABLE) {
+		if (s.verb == VERB_CREATE_INDEX || s.verb == VERB_DROP_COLUMN ||
+		    s.verb == VERB_DROP_TABLE) {
 			strcpy(ret_name, s.table);
-			return s.verb != LOGGED_DROP_TABLE || inserts;
+			return s.verb != VERB_DROP_TABLE || inserts;
 		}
 		/* The store may have to write a default into rows that lack the column. */
-		if (s.verb == LOGGED_REDEFINE && !ret_name[0] &&
+		if (s.verb == VERB_REDEFINE && !ret_name[0] &&
 		    !(statement.descriptor.traits & TRAIT_SAME_DEFAULTS))
 			strcpy(ret_name, s.table);
-		inserts |= s.verb == LOGGED_INSERT && !logged_sql_writes_counters(&s);
+		inserts |= s.verb == VERB_INSERT && !logged_sql_writes_counters(&s);
 	}
 	return ret_name[0] != 0;
 }
@@ -55,9 +55,9 @@ static bool find_in_text(struct slice text, char *table)
 
 	for (size_t at = 0; token_peek(text, at).kind != TOKEN_END;) {
 		logged_sql_read(slice_from(text, at), &s);
-		if (s.verb == LOGGED_CREATE_INDEX || s.verb == LOGGED_DROP_COLUMN)
+		if (s.verb == VERB_CREATE_INDEX || s.verb == VERB_DROP_COLUMN)
 			strcpy(table, s.table);
-		else if (s.verb != LOGGED_DROP_INDEX)
+		else if (s.verb != VERB_DROP_INDEX)
 			return false;
 		for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;)
 			if (token_is_char(t, ';'))

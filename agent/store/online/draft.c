@@ -58,9 +58,9 @@ static int run_script(struct draft *d, struct connection *c, struct err *e)
 	for (struct rd r = rd_of(d->script->statements); !code && rd_left(&r);) {
 		struct slice text = rd_bytes(&r);
 		logged_sql_read(text, &s);
-		if (s.verb == LOGGED_CREATE_INDEX)
+		if (s.verb == VERB_CREATE_INDEX)
 			code = create_index(d, c, text, s.object, e);
-		else if (d->script->copies || s.verb == LOGGED_SELECT)
+		else if (d->script->copies || s.verb == VERB_SELECT)
 			code = run_text(c, text, e);
 	}
 	return code ? code : connection_exec(c, "PRAGMA ignore_check_constraints=ON", e);

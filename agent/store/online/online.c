@@ -165,7 +165,7 @@ static bool invalidates(const struct change *c, struct slice text)
 	struct logged_sql s;
 
 	logged_sql_read(text, &s);
-	return !c->script.vacuums && s.verb != LOGGED_CREATE_TRIGGER &&
+	return !c->script.vacuums && s.verb != VERB_CREATE_TRIGGER &&
 	       is_table(c, slice_str(s.table));
 }
 

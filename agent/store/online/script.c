@@ -6,29 +6,29 @@
 
 static bool is_unrelated(enum logged_verb verb)
 {
-	return verb == LOGGED_CREATE_VIEW || verb == LOGGED_DROP_VIEW ||
-	       verb == LOGGED_CREATE_TRIGGER || verb == LOGGED_DROP_TRIGGER;
+	return verb == VERB_CREATE_VIEW || verb == VERB_DROP_VIEW || verb == VERB_CREATE_TRIGGER ||
+	       verb == VERB_DROP_TRIGGER;
 }
 
 static bool is_allowed(enum logged_verb verb)
 {
-	return verb != LOGGED_UNKNOWN && verb != LOGGED_CREATE_VIRTUAL && verb != LOGGED_PRAGMA &&
-	       verb != LOGGED_MAINTAIN;
+	return verb != VERB_UNKNOWN && verb != VERB_CREATE_VIRTUAL && verb != VERB_PRAGMA &&
+	       verb != VERB_MAINTAIN;
 }
 
 static bool is_by_row(enum logged_verb verb, struct slice text)
 {
-	if (verb == LOGGED_INSERT && !slice_begins(text, MARK_BY_ROW))
+	if (verb == VERB_INSERT && !slice_begins(text, MARK_BY_ROW))
 		return false;
-	if (verb == LOGGED_INSERT || verb == LOGGED_UPDATE || verb == LOGGED_SELECT)
+	if (verb == VERB_INSERT || verb == VERB_UPDATE || verb == VERB_SELECT)
 		return !logged_sql_combines_rows(text);
-	return verb != LOGGED_DELETE && verb != LOGGED_TRUNCATE;
+	return verb != VERB_DELETE && verb != VERB_TRUNCATE;
 }
 
 static bool copies(enum logged_verb verb)
 {
-	return verb != LOGGED_CREATE_INDEX && verb != LOGGED_DROP_INDEX &&
-	       verb != LOGGED_REDEFINE && verb != LOGGED_SELECT;
+	return verb != VERB_CREATE_INDEX && verb != VERB_DROP_INDEX && verb != VERB_REDEFINE &&
+	       verb != VERB_SELECT;
 }
 
 bool script_decode(struct script *s, struct slice encoded)
@@ -50,15 +50,15 @@ bool script_decode(struct script *s, struct slice encoded)
 			return false;
 		if (logged_sql_writes_counters(&statement))
 			continue;
-		s->vacuums |= verb == LOGGED_VACUUM;
-		s->has_checks |= verb == LOGGED_SELECT;
+		s->vacuums |= verb == VERB_VACUUM;
+		s->has_checks |= verb == VERB_SELECT;
 		s->copies |= copies(verb);
-		s->builds |= verb == LOGGED_CREATE_INDEX || verb == LOGGED_DROP_COLUMN ||
-			     verb == LOGGED_INSERT || verb == LOGGED_UPDATE;
+		s->builds |= verb == VERB_CREATE_INDEX || verb == VERB_DROP_COLUMN ||
+			     verb == VERB_INSERT || verb == VERB_UPDATE;
 		s->by_row &= is_by_row(verb, text);
-		drops_table |= verb == LOGGED_DROP_TABLE;
+		drops_table |= verb == VERB_DROP_TABLE;
 		needs_index |=
-			(verb == LOGGED_DROP_INDEX || verb == LOGGED_RENAME_INDEX) && !drops_table;
+			(verb == VERB_DROP_INDEX || verb == VERB_RENAME_INDEX) && !drops_table;
 	}
 	s->keeps_indexes = s->copies && (!drops_table || needs_index);
 	return true;
@@ -120,7 +120,7 @@ bool script_matches(const struct script *s, struct slice payload)
 	for (struct rd r = rd_of(s->statements); rd_left(&r);) {
 		struct slice own = rd_bytes(&r);
 		logged_sql_read(own, &statement);
-		if (statement.verb != LOGGED_SELECT &&
+		if (statement.verb != VERB_SELECT &&
 		    (next_statement(&it, &begun, &text) != 1 || !slice_eq(own, text)))
 			return false;
 	}

@@ -119,9 +119,9 @@ int swap_before_drop(struct connection *c, struct slice text, uint32_t large_row
 	if (!large_rows)
 		return 0;
 	logged_sql_read(text, &s);
-	if (s.verb == LOGGED_DROP_TABLE || s.verb == LOGGED_TRUNCATE)
+	if (s.verb == VERB_DROP_TABLE || s.verb == VERB_TRUNCATE)
 		return move_if_large(c, s.table, NULL, large_rows, e);
-	if (s.verb != LOGGED_DROP_INDEX)
+	if (s.verb != VERB_DROP_INDEX)
 		return 0;
 	int code = own_sql_string(c, &table, e,
 				  "SELECT tbl_name FROM sqlite_schema WHERE type = 'index' AND "

@@ -51,6 +51,10 @@ static const struct {
 	 checks_alerts,
 	 {"alerts"}},
 	{"mysql", "every MySQL port has the recommended defaults", checks_mysql, {0}},
+	{"undo",
+	 "every database logs old values for undo, or has turned that off",
+	 checks_undo,
+	 {0}},
 };
 _Static_assert(sizeof checks / sizeof checks[0] == CHECKS_N, "CHECKS_N counts the checks");
 

@@ -13,7 +13,7 @@
 /* A check has the highest result of its findings. */
 enum check_result { CHECK_OK, CHECK_SKIPPED, CHECK_WARNING, CHECK_NOT_CHECKED, CHECK_FAILED };
 
-#define CHECKS_N 14
+#define CHECKS_N 15
 
 struct check_outcome {
 	enum check_result result;

@@ -36,6 +36,7 @@ void checks_accounts(struct check_outcome *o, const struct facts *f);
 void checks_backup(struct check_outcome *o, const struct facts *f);
 void checks_verification(struct check_outcome *o, const struct facts *f);
 void checks_keys(struct check_outcome *o, const struct facts *f);
+void checks_undo(struct check_outcome *o, const struct facts *f);
 void checks_alerts(struct check_outcome *o, const struct facts *f);
 
 #endif

@@ -1,6 +1,7 @@
 #include "console/admin/doctor/checks_parts.h"
 
 #include "common/proto/account.h"
+#include "common/proto/user_shard.h"
 #include "common/tls/cert.h"
 #include "console/cluster/control/quote.h"
 #include "console/cluster/problems.h"
@@ -230,6 +231,29 @@ void checks_keys(struct check_outcome *o, const struct facts *f)
 		else if (k->seen_us + KEY_COPY_DAYS * DAY_US < f->now_us)
 			checks_add(o, old, "%s was last seen in %s over a year ago", k->title,
 				   k->place);
+	}
+}
+
+void checks_undo(struct check_outcome *o, const struct facts *f)
+{
+	char command[SQL_NAMESPACE_MAX + 64];
+	const struct finding unset = {CHECK_WARNING, NULL,
+				      "turn it on, or choose 'OFF' if deleted values must not "
+				      "reach logs and backups",
+				      command};
+
+	if (!f->namespaces)
+		checks_add(o,
+			   (struct finding){CHECK_NOT_CHECKED, .remedy = "see the check 'health'"},
+			   "no leader lists the databases");
+	for (size_t i = 0; i < json_array_size(f->namespaces); i++) {
+		const json_t *namespace = json_array_get(f->namespaces, i);
+		const char *name = json_field_text(namespace, "name");
+		if (!json_is_null(json_object_get(namespace, "undo")) || user_shard_number(name))
+			continue;
+		snprintf(command, sizeof command,
+			 "drover sql -e \"ALTER NAMESPACE \\\"%s\\\" WITH (UNDO = 'ON')\"", name);
+		checks_add(o, unset, "an undo in %s needs the backup for the old values", name);
 	}
 }
 

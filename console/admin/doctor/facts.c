@@ -5,6 +5,7 @@
 #include "console/cluster/control/container_network.h"
 #include "console/cluster/control/ssh.h"
 #include "console/cluster/status_upkeep.h"
+#include "console/data/feed/namespaces.h"
 #include "console/data/sql/query.h"
 
 #include <stdlib.h>
@@ -116,6 +117,8 @@ int facts_gather(struct cli *cli, struct facts **ret_facts, struct err *e)
 	if (leader) {
 		f->leader = leader->status;
 		list_users(cli, leader->conf->id, &f->users, &f->users_error);
+		namespaces_ask_node(cli->client, leader->conf->id, &f->namespaces,
+				    &(struct err){0});
 	} else {
 		err_set(&f->users_error, ERR_NO_QUORUM, "no leader responds");
 	}
@@ -134,6 +137,7 @@ void facts_free(struct facts *f)
 	if (!f)
 		return;
 	json_decref(f->users);
+	json_decref(f->namespaces);
 	cluster_view_free(f->view);
 	free(f);
 }

@@ -1,5 +1,6 @@
 #include "console/data/feed/log_range.h"
 
+#include "common/clock.h"
 #include "console/data/feed/moment.h"
 
 #define PROBE_ENTRIES 16
@@ -112,5 +113,24 @@ int log_range_end(struct log_reader *r, const char *text, bool is_last,
 		p = p.tx > 1 ? (struct tx_position){p.seq, p.tx - 1}
 			     : (struct tx_position){.seq = p.seq - 1};
 	*ret_position = p;
+	return 0;
+}
+
+int log_range_oldest(struct log_reader *r, uint64_t *ret_time_us, struct err *e)
+{
+	struct tx_position found = {0};
+	struct record_head head = {0};
+	struct log_entry entry;
+	struct log_page page;
+
+	if (log_reader_fetch(r, 1, 1, 0, &page, e))
+		return e->code;
+	bool whole = page.first_index <= 1;
+	if ((!whole && probe(r, page.first_index, 0, &found, e)) ||
+	    (found.seq && log_reader_fetch(r, found.seq, 1, 0, &page, e)))
+		return e->code;
+	if (found.seq && log_page_next(&page, &entry, e) == 1)
+		record_head_decode(entry.payload, &head);
+	*ret_time_us = whole || head.hlc_us ? head.hlc_us : clock_wall_us();
 	return 0;
 }

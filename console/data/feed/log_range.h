@@ -14,5 +14,8 @@
  * ERR_INVALID: the text is malformed, or a time in the future. */
 int log_range_end(struct log_reader *r, const char *text, bool is_last,
 		  struct tx_position *ret_position, struct err *e);
+/* The time of the oldest transaction that the current node has, or now if it has none. 0: it has
+ * the whole log. */
+int log_range_oldest(struct log_reader *r, uint64_t *ret_time_us, struct err *e);
 
 #endif

@@ -11,8 +11,9 @@
 #include <jansson.h>
 
 /* Returns [{"id":1,"name":"main","group":1}] from the first node that answers, with user shards,
- * and with "options" where there are any. The caller frees it. A node that lags gives an old list.
- */
+ * and with "options" where there are any. From release 0.5.0, "undo" says whether old values are
+ * logged; null: they are not, but nobody has chosen that. The caller frees the list. A node that
+ * lags gives an old one. */
 int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **ret_list,
 		   struct err *e);
 int namespaces_ask_node(struct client *c, uint32_t node, json_t **ret_list, struct err *e);

@@ -123,14 +123,14 @@ static int take_statement(void *ctx, const struct change_line *l, struct err *e)
 	if (l->tx != u->position.tx || l->record)
 		return 0;
 	logged_sql_read(l->sql, &s);
-	if (s.verb == LOGGED_TRUNCATE || !is_selected(u, l, slice_str(s.table)))
+	if (s.verb == VERB_TRUNCATE || !is_selected(u, l, slice_str(s.table)))
 		return 0;
-	if (s.verb == LOGGED_DROP_TABLE) {
+	if (s.verb == VERB_DROP_TABLE) {
 		buf_append(&u->dropped, s.table, strlen(s.table) + 1);
 		return 0;
 	}
 	size_t n = strlen(s.new_name) + 1;
-	if (s.verb == LOGGED_RENAME_TABLE && u->dropped.len >= n &&
+	if (s.verb == VERB_RENAME_TABLE && u->dropped.len >= n &&
 	    memcmp(u->dropped.data + u->dropped.len - n, s.new_name, n) == 0)
 		buf_cut(&u->dropped, u->dropped.len - n);
 	u->alters = true;
@@ -147,7 +147,7 @@ static struct slice table_of(const struct undo *u, const struct change_line *l,
 		return slice_str("");
 	if (!l->record) {
 		logged_sql_read(l->sql, space);
-		name = slice_str(space->verb == LOGGED_TRUNCATE ? space->table : "");
+		name = slice_str(space->verb == VERB_TRUNCATE ? space->table : "");
 	}
 	return is_selected(u, l, name) ? name : slice_str("");
 }

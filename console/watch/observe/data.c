@@ -5,6 +5,7 @@
 #include "common/proto/event_line.h"
 #include "console/cluster/cluster.h"
 #include "console/cluster/status_upkeep.h"
+#include "console/data/feed/log_range.h"
 #include "console/data/feed/moment.h"
 #include "console/data/sql/query.h"
 #include "console/watch/observe/search.h"
@@ -138,6 +139,39 @@ static void put_backup(struct buf *b, const json_t *backup, bool searched)
 				    : "unknown, since the nodes' logs cannot be read");
 }
 
+/* The continuous backup has what the nodes have discarded, since its last gap. NULL: a log cannot
+ * be read. */
+static json_t *undo_reach(struct cli *cli, const struct cluster_view *view,
+			  const struct node_set *up, struct buf *b)
+{
+	const struct cluster_node *leader = cluster_leader(view, 0);
+	const json_t *backup = leader ? json_object_get(leader->status, "backup") : NULL;
+	uint64_t since_us = 0, saved_us = json_field_count(backup, "gap_us");
+	char since[CLOCK_TEXT_BYTES];
+	struct err e;
+	int rc = 0;
+
+	for (uint32_t group = 1; group <= cli->conf->shards && !rc; group++) {
+		struct log_reader r;
+		uint64_t oldest_us = 0;
+		log_reader_init(&r, cli->client, group, up->nodes, up->n);
+		rc = log_range_oldest(&r, &oldest_us, &e);
+		log_reader_done(&r);
+		since_us = oldest_us > since_us ? oldest_us : since_us;
+	}
+	saved_us = saved_us ? saved_us : json_field_count(backup, "from_us");
+	if (json_field_flag(backup, "enabled") && saved_us && saved_us < since_us)
+		since_us = saved_us;
+	clock_format_us(since_us, since);
+	if (rc)
+		buf_put_text(b, "undo: its reach is unknown, since a log cannot be read\n");
+	else if (since_us)
+		buf_printf(b, "undo: reaches back to %.19sZ\n", since);
+	else
+		buf_put_text(b, "undo: reaches back to the first transaction\n");
+	return rc ? NULL : json_pack("{s:s?}", "since", since_us ? since : NULL);
+}
+
 static json_t *first_certificate(const struct cluster_view *view, struct buf *b)
 {
 	static const char *const kinds[][2] = {{"until_s", "node"},
@@ -208,10 +242,11 @@ static int collect(struct cli *cli, const struct cluster_view *view, json_t **re
 	if (!backup)
 		backup = logged_backup(cli, &up, &searched);
 	put_backup(&b, backup, searched);
+	json_t *undo = undo_reach(cli, view, &up, &b);
 	json_t *certificate = first_certificate(view, &b);
-	*ret_document =
-		json_pack("{s:o,s:o,s:o?,s:o?,s:o}", "objects", objects, "disks", disks, "backup",
-			  backup, "certificate", certificate, "summary", json_text(buf_slice(&b)));
+	*ret_document = json_pack("{s:o,s:o,s:o?,s:o?,s:o?,s:o}", "objects", objects, "disks",
+				  disks, "backup", backup, "undo", undo, "certificate", certificate,
+				  "summary", json_text(buf_slice(&b)));
 	buf_done(&b);
 	return *ret_document ? 0 : err_set(e, ERR_NOMEM, "no memory for the list of tables");
 }

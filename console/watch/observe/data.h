@@ -3,8 +3,10 @@
  *	objects       namespaces, each followed by its tables and their indexes, the largest first
  *	disks         [{"node":"n1","total_bytes":…,"free_bytes":…,"full_in_s":null}]
  *	backup        {"age_s":…,"text":"…"} of the continuous or the last logged one, or null
+ *	undo          {"since":"2027-01-31T…"}: how far back the log or the backup reaches in every
+ *	              group; "since" is null if they have all transactions
  *	certificate   {"days_left":…,"text":"…"} of the first to expire, or null
- *	summary       the last three and the largest table, for people
+ *	summary       the last four and the largest table, for people
  *
  * Threads: the command's own.
  */

@@ -58,7 +58,9 @@ json_t *search_wal_row(const json_t *change)
 	const char *table = json_field_text(change, "table");
 	json_t *values = json_object_get(change, "values");
 
-	if (json_object_get(change, "whole"))
+	if (json_object_get(change, "statement"))
+		values = json_incref(json_object_get(change, "statement"));
+	else if (json_object_get(change, "whole"))
 		values = json_pack("{s:O?,s:O?}", "before", json_object_get(change, "before"),
 				   "after", json_object_get(change, "after"));
 	else

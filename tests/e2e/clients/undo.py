@@ -2,6 +2,7 @@
 import concurrent.futures
 import json
 import os
+import pty
 import random
 import re
 import shlex
@@ -16,7 +17,7 @@ cluster, work = Cluster(*sys.argv[1:4]), sys.argv[4]
 
 
 class Database:
-    def __init__(self, name, options="FEED_ROWS = 'FULL'"):
+    def __init__(self, name, options="UNDO = 'DEFAULT'"):
         cluster.native(f"CREATE NAMESPACE {name} WITH ({options})")
         self.name, self.sql = name, cluster.mysql(name)
 
@@ -93,7 +94,7 @@ def dialogue():
 
 
 def newest_back():
-    db = Database("chain")
+    db = Database("chain", "FEED_ROWS = 'FULL'")
     db.write("CREATE TABLE t(id BIGINT UNSIGNED PRIMARY KEY, v INT, w INT)",
              f"INSERT INTO t VALUES(1, 1, 1), ({2**63}, 2, 2)")
     for key in (2**63, "x'8000000000000000'"):
@@ -113,7 +114,7 @@ def newest_back():
 
 
 def refusals():
-    db = Database("refusals", "FEED_ROWS = 'CHANGED'")
+    db = Database("refusals", "UNDO = 'OFF'")
     insert = db.write("CREATE TABLE t(id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES(1, 1)")
     db.refuses("without old values", db.write("UPDATE t SET n = 2"), "neither the log nor .* backup")
     db.refuses("a position in the future", insert + 1000, "ends at")
@@ -127,7 +128,7 @@ def refusals():
     ann = Cluster(cluster.drover, os.path.join(os.path.dirname(cluster.ini), "ann.ini"), cluster.base_port)
     check_error("a writer cannot undo",
                 attempt(ann.run, "undo", insert, "-d", db.name, "--yes"), "only an admin")
-    db.refuses("a table that was altered", insert, f"altered since, at {db.write('ALTER TABLE t ADD m INT')}")
+    db.refuses("a table that was emptied", insert, f"truncated since, at {db.write('TRUNCATE t')}")
     cluster.native("CREATE VIRTUAL TABLE words USING fts5(w)", db.name)
     cluster.native("BEGIN; INSERT INTO words VALUES('a'); INSERT INTO t(id) VALUES(2); COMMIT", db.name)
     seq = db.write()
@@ -285,6 +286,25 @@ def stopped_midway(n=3000):
           (undo.returncode, cluster.run("logs", "--events").count(event)), (130, 1))
 
 
+def altered_midway(n=3000):
+    db = Database("moving")
+    db.write("CREATE TABLE t(id INT PRIMARY KEY, n INT, m INT)")
+    db.fill("t", n, "i, 0, 5")
+    seq = db.write("UPDATE t SET n = 1")
+    command = [cluster.drover, "-c", cluster.ini, "undo", str(seq), "-d", db.name]
+    leader, follower = pty.openpty()
+    with subprocess.Popen(command, stdin=follower, stdout=follower, stderr=follower) as undo:
+        said = b""
+        while b"This changes" not in said:
+            said += os.read(leader, 4096)
+        db.write("ALTER TABLE t MODIFY m INT AFTER id")
+        os.write(leader, b"y\n")
+    check("an undo stops if its table is altered after the plan was made",
+          (undo.returncode, db.read("SELECT sum(n), sum(m) FROM t")), (8, [(n, 5 * n)]))
+    db.result(seq)
+    check("and succeeds when it is repeated", db.read("SELECT sum(n), sum(m) FROM t"), [(0, 5 * n)])
+
+
 def discarded_log():
     db = Database("old")
     seq = db.write("CREATE TABLE t(id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES(1, 1), (2, 2)",
@@ -310,5 +330,5 @@ newest_back()
 refusals()
 cluster.run("backup", "enable", os.path.join(work, "repository"))
 for part in (drops, shared_entry, user_shard, dependent_rows, under_load, stopped_midway, interrupted,
-             discarded_log):
+             altered_midway, discarded_log):
     part()

@@ -21,6 +21,7 @@ TABLES = {
     "tree": Table(("id", "up", "a", "b"), ("id",), (), "tree"),
     "audit": Table(("a",), (), (), None),
 }
+SOURCES = {"log": "", "whole": "WITH (FEED_ROWS = 'FULL')", "backup": "WITH (UNDO = 'OFF')"}
 DERIVED = ("total", "stamp")  # of parent
 CONSTRAINT = r"^\((1062|1451|1452|1761|3819|4025),"
 
@@ -131,8 +132,7 @@ class Database:
         self.name = f"{'mysql' if mysql else 'sqlite'}_{source}"
         self.truncates = not mysql or source == "backup"
         self.uids, self.script = itertools.count(1), []
-        rows = "FULL" if source == "log" else "CHANGED"
-        cluster.native(f"CREATE NAMESPACE {self.name} WITH (FEED_ROWS = '{rows}')")
+        cluster.native(f"CREATE NAMESPACE {self.name} {SOURCES[source]}")
         if not mysql:
             cluster.native(";".join(schema(mysql)), self.name)
         self.sql = cluster.mysql(self.name)
@@ -275,11 +275,11 @@ class Database:
 
 def main(drover, ini, port, _, seed, rounds):
     cluster, totals = Cluster(drover, ini, port), collections.Counter()
-    for source, mysql in itertools.product(("log", "backup"), (True, False)):
+    for source, mysql in itertools.product(SOURCES, (True, False)):
         database = Database(cluster, random.Random(f"{seed} {source} {mysql}"), mysql, source)
-        for _ in range(int(rounds) // (1 if source == "log" else 5)):
+        for _ in range(int(rounds) // (5 if source == "backup" else 1)):
             database.round(totals)
-        for _ in range(int(rounds) // (10 if source == "log" else 50)):
+        for _ in range(int(rounds) // (50 if source == "backup" else 10)):
             database.chain(totals)
         database.moved_row()
     check(f"SEED={seed} agrees with the model in {dict(totals)}",

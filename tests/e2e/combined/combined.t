@@ -33,7 +33,7 @@ for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 	must start all
 	wait_health healthy || give_up 'the cluster becomes healthy'
 	for node in 1 2 3 4; do
-		wait_for 60 log_has "$node" 'feature level [4-9]'
+		wait_for 60 log_has "$node" 'feature level [5-9]'
 	done
 	TMPDIR=$C PYTHONPATH=$ROOT/tests/e2e/clients:$ROOT/tests/e2e/sqlfuzz /usr/bin/python3 -B \
 		"$ROOT/tests/e2e/combined" "$DROVER" "$C/cluster.ini" "$base" "$spare" "$SERVER_PORT" --seed "$seed" \

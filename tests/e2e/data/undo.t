@@ -9,7 +9,7 @@
 SEGMENT_MB=4
 start_cluster c --nodes 3 --mysql-defaults
 for node in 1 2 3; do
-	wait_for 60 log_has "$node" 'feature level [4-9]'
+	wait_for 60 log_has "$node" 'feature level [5-9]'
 done
 python_checks undo.py
 verify_ok "all nodes have the same rows"

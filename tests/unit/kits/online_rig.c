@@ -1,5 +1,6 @@
 #include "tests/unit/kits/online_rig.h"
 
+#include "agent/store/online/candidate.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/online/convert.h"
 #include "agent/store/online/online.h"
@@ -123,7 +124,7 @@ void online_rig_prepare(struct rig *g, struct store *s, const char *text,
 
 void online_rig_finish(struct rig *g, struct store *s, const char *text)
 {
-	if (script_is_vacuum(slice_str(text))) {
+	if (candidate_is_vacuum(slice_str(text))) {
 		ask(g, s, ONLINE_CANCEL);
 	} else {
 		g->request.change = s == g->leader ? CHANGE_PREPARED : CHANGE_ON_WRITER;

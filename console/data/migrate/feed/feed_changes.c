@@ -158,9 +158,9 @@ static bool is_harmless(struct slice sql)
 	struct logged_sql s;
 
 	logged_sql_read(sql, &s);
-	if (s.verb == LOGGED_CREATE_TABLE || s.verb == LOGGED_CREATE_INDEX)
+	if (s.verb == VERB_CREATE_TABLE || s.verb == VERB_CREATE_INDEX)
 		return slice_ends(slice_str(s.table), MERGE_OWNER);
-	return s.verb == LOGGED_MAINTAIN || s.verb == LOGGED_PRAGMA;
+	return s.verb == VERB_MAINTAIN || s.verb == VERB_PRAGMA;
 }
 
 static int take_text(struct feed *f, struct slice text, struct err *e)
