@@ -1,6 +1,6 @@
 /* What applications notice of failing nodes through the proxy, and what the proxy costs, beside
  * HAProxy and a node's own port. tests/bench/proxy.py and replay.py take the measurements. */
-#include "tests/bench/bench.h"
+#include "tests/bench/script.h"
 
 #define ROWS_MAX 4
 #define ROUTES 4
@@ -116,34 +116,9 @@ static size_t make_figures(const struct measurement *m, struct figure *ret_figur
 static int measure(struct bench *b, const struct measurement *m)
 {
 	struct figure figures[ROWS_MAX * ROUTES];
-	char names[ROWS_MAX * ROUTES][64], line[1000], name[64];
-	size_t n = make_figures(m, figures, names);
-	double value;
+	char names[ROWS_MAX * ROUTES][64];
 
-	snprintf(line, sizeof line,
-		 "DROVER=$DROVER_COMMAND unshare --net sh -c 'ip link set lo up; exec "
-		 "tests/bench/proxy.sh %s %u %u'",
-		 m->name, b->runs, b->seconds);
-	FILE *f = popen(line, "re");
-	if (!f)
-		return err_sys(&b->err, ERR_IO, errno, "tests/bench/proxy.sh");
-	while (fgets(line, sizeof line, f)) {
-		if (sscanf(line, "figure: %63s %lf", name, &value) != 2) {
-			fputs(line, stderr);
-			continue;
-		}
-		for (size_t i = 0; i < n; i++) {
-			if (strcmp(name, names[i]) == 0)
-				figure_add(&figures[i], value);
-		}
-	}
-	if (pclose(f) != 0)
-		return err_set(&b->err, ERR_IO, "%s: the measurement failed", m->name);
-	for (size_t i = 0; i < n; i++) {
-		if (figures[i].n || !figures[i].no_goal)
-			bench_tell(&figures[i]);
-	}
-	return 0;
+	return script_measure(b, m->name, figures, make_figures(m, figures, names));
 }
 
 static int run(struct bench *b)

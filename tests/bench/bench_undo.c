@@ -1,12 +1,13 @@
 /* Measures how long other writers wait while an UPDATE of a whole table is undone, beside their
- * wait for that UPDATE itself. */
+ * wait for that UPDATE itself, and what the old values in the log cost. */
 #include "tests/bench/mysql_client.h"
+#include "tests/bench/script.h"
 
 #include <limits.h>
 
 #define WRITERS 8
-#define METHOD                                                                                     \
-	"mysql_defaults, old values from the backup; 8 MySQL clients at all nodes update another " \
+#define METHOD                                                                                  \
+	"mysql_defaults, old values from the log; 8 MySQL clients at all nodes update another " \
 	"column of random rows, 5 ms apart"
 
 enum { UNDO_WAIT, UPDATE_WAIT, UNDO_TIME, FIGURES };
@@ -86,6 +87,23 @@ static int once(struct bench *b, MYSQL *m, struct figure *figures)
 	return rc || !wrong ? rc : err_set(&b->err, ERR_CORRUPT, "%.0f rows are wrong", wrong);
 }
 
+static int measure_cost(struct bench *b)
+{
+	struct figure figures[] = {
+		{.name = "undo_cost", .what = "processor time that old values add to write_only"},
+		{.name = "undo_cost_native", .what = "  and to native writes"},
+	};
+
+	for (int i = 0; i < 2; i++) {
+		figures[i].unit = "%";
+		figures[i].goal = 5;
+		figures[i].at_most = true;
+		figures[i].method =
+			"all nodes, beside UNDO = 'OFF'; 16 clients; 15 alternating pairs";
+	}
+	return script_measure(b, "undo_cost", figures, 2);
+}
+
 static int run(struct bench *b)
 {
 	struct figure figures[FIGURES] = {
@@ -113,6 +131,8 @@ static int run(struct bench *b)
 	MYSQL *m = NULL;
 	int rc;
 
+	if (bench_wants(b, "undo_cost") && measure_cost(b))
+		return b->err.code;
 	if (!bench_wants(b, "undo"))
 		return 0;
 	if (!(rc = bench_open(b, 1)) && !(rc = bench_directory(repository, &b->err)) &&
@@ -132,7 +152,7 @@ static int run(struct bench *b)
 
 int main(int argc, char **argv)
 {
-	static struct bench b = {.command = {.name = "bench_undo"}, .runs = 5};
+	static struct bench b = {.command = {.name = "bench_undo"}, .runs = 5, .seconds = 6};
 
 	return bench_main(&b, argc, argv, run);
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# For bench_proxy: starts a cluster and takes one measurement of proxy.py or replay.py on it.
+# For script.h: starts a cluster and takes one measurement of proxy.py, replay.py or undo.py on it.
 #
 #   tests/bench/proxy.sh MEASUREMENT RUNS SECONDS
 set -u

@@ -5,8 +5,6 @@ Prints "figure: NAME VALUE" for each run. Under faults, the clients of both work
 import contextlib
 import functools
 import json
-import re
-import signal
 import subprocess
 import sys
 import threading
@@ -19,6 +17,7 @@ import pymysql
 import careless
 import servers
 from cluster import Cluster, eventually, replays
+from turns import take_turns
 
 cluster, work = Cluster(*sys.argv[1:4]), Path(sys.argv[2]).parent
 MEASUREMENT, SECONDS = sys.argv[4], int(sys.argv[6])
@@ -26,7 +25,6 @@ REPLAY, PLAIN = "", "_no_replay"  # routes, as suffixes of the figures' names
 PORTS = {REPLAY: cluster.base_port + 20, PLAIN: cluster.base_port + 22}  # the next has its metrics
 PASSWORD = "bench-pass-1"
 KILLS, PAIRS, THREADS = 30, 15, 8
-SLICE_S = 0.1
 
 
 def report(suffix, value):
@@ -159,33 +157,6 @@ def replay_careless():
         report(f"_ids{route}", len(found.pop("id twice")))
         report(f"_ignored{route}", sum(client.ignored for client in own))
         assert not any(found.values()), found
-
-
-def processor_ns(pid):
-    return time.clock_gettime_ns(~pid << 3 | 2)  # the id that clock_getcpuclockid() returns
-
-
-def take_turns(commands, servers_of):
-    """Runs the commands in alternating slices, so that a change in the machine's speed meets all alike.
-
-    Returns the processor time of each one's servers for a transaction.
-    """
-    running, used = {}, dict.fromkeys(commands, 0)
-    with contextlib.ExitStack() as stack:
-        for route, command in commands.items():
-            running[route] = stack.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
-            running[route].send_signal(signal.SIGSTOP)
-            stack.callback(running[route].kill)
-        while any(process.poll() is None for process in running.values()):
-            for route, process in running.items():
-                used[route] -= sum(map(processor_ns, servers_of[route]))
-                process.send_signal(signal.SIGCONT)
-                time.sleep(SLICE_S)
-                process.send_signal(signal.SIGSTOP)
-                time.sleep(SLICE_S / 10)  # for the requests that it has sent
-                used[route] += sum(map(processor_ns, servers_of[route]))
-        return {route: used[route] / int(re.search(r"transactions: *(\d+)", process.stdout.read())[1])
-                for route, process in running.items()}
 
 
 def replay_cost():
