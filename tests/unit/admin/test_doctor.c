@@ -43,6 +43,7 @@ static int forget(void **state)
 	if (fake)
 		fake_free(fake);
 	json_decref(facts.users);
+	json_decref(facts.namespaces);
 	return 0;
 }
 
@@ -54,6 +55,7 @@ static void make_ready(uint32_t voters)
 	facts.leader = fake->view.nodes[0].status;
 	facts.users = parse("[{'name':'admin','host':'%','role':'admin'},{'name':'app','host':'%','"
 			    "role':'writer','has_password':1}]");
+	facts.namespaces = parse("[{'name':'main','undo':true},{'name':'mail','undo':false}]");
 	facts.keys =
 		(struct key_copies){.n = 1, .of = {{.title = "the key", .seen_us = facts.now_us}}};
 	for (uint32_t i = 0; i < voters; i++) {
@@ -159,6 +161,17 @@ static void the_users_own_files_are_judged(void **state)
 	expect("keys", CHECK_FAILED, "--keys-copy has no current copy of the key");
 }
 
+static void a_database_that_never_chose_old_values_is_named(void **state)
+{
+	(void)state;
+	make_ready(3);
+	json_array_append_new(facts.namespaces, parse("{'name':'shop','undo':null}"));
+	expect("undo", CHECK_WARNING, "an undo in shop needs the backup");
+	json_decref(facts.namespaces);
+	facts.namespaces = NULL;
+	expect("undo", CHECK_NOT_CHECKED, "no leader lists");
+}
+
 static void only_a_loss_of_the_majority_counts(void **state)
 {
 	(void)state;
@@ -224,6 +237,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_defect_is_found_by_its_check_alone),
 		cmocka_unit_test(the_users_own_files_are_judged),
+		cmocka_unit_test(a_database_that_never_chose_old_values_is_named),
 		cmocka_unit_test(only_a_loss_of_the_majority_counts),
 		cmocka_unit_test(missing_facts_never_pass),
 		cmocka_unit_test(hosts_and_keys_are_judged),
