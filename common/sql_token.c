@@ -52,10 +52,10 @@ size_t token_skip_space(struct slice s, size_t at)
 
 		while (at < s.n && isspace(s.p[at]))
 			at++;
-		/* Nothing below begins otherwise. */
+		/* Only these bytes can begin a comment or a byte order mark. */
 		if (at == s.n || (s.p[at] != '-' && s.p[at] != '/' && s.p[at] != 0xef))
 			return at;
-		/* In the midst of a text where files were joined; to SQLite it is a space too. */
+		/* A byte order mark, as in concatenated files. SQLite treats it as white space. */
 		if (s.n - at >= 3 && memcmp(s.p + at, "\xef\xbb\xbf", 3) == 0)
 			at += 3;
 		at = token_skip_comment(s, at);
@@ -133,7 +133,7 @@ struct token token_peek(struct slice sql, size_t at)
 
 bool token_is_word(struct token t, const char *word)
 {
-	/* Mostly the first letter is another. */
+	/* Compare the first letter first, since it usually differs. */
 	return t.kind == TOKEN_WORD && (t.text.p[0] | 0x20) == (word[0] | 0x20) &&
 	       t.text.n == strlen(word) && strncasecmp((const char *)t.text.p, word, t.text.n) == 0;
 }

@@ -19,8 +19,9 @@
 #define SMALL_BYTES 4096 /* results up to this size are always accepted */
 #define KEPT_BYTES 512	 /* larger buffers are not kept for the next request */
 
-/* Used by one request after another, never by two at once. So the identity that its writes have
- * when they are sent again inside the cluster is its own, and small buffers are made once. */
+/* Used by one request after another, never by two at once. So it can have its own client id and
+ * sequence, which identify writes that are resent inside the cluster, and reuse its small buffers.
+ */
 struct http_sql {
 	struct http_sql *next; /* of http_server.unused */
 	uint64_t client, sequence;
@@ -37,7 +38,7 @@ struct http_sql {
 	bool asks;	 /* asks only how the key's request ended */
 	unsigned shard;	 /* the user shard that it asks now, from the last down; 0: the namespace */
 	unsigned shards_n;
-	bool forgotten; /* one of them may have forgotten the key */
+	bool forgotten; /* a user shard may have forgotten the key */
 	struct local_request local;
 	int status; /* of the transport; its error text is then in `answer` */
 };
@@ -194,7 +195,8 @@ static unsigned user_shards(const struct exchange *x)
 	return local_user_shards(x->server->service, slice_str(x->sql->request.namespace));
 }
 
-/* An unknown key may have been forgotten, unless it is newer than everything that was. */
+/* Handles a key that an outcome query has cancelled. The store remembers only requests after log
+ * index `since`, so the request is certainly not executed only if since <= min_index. */
 static void tell_abandoned(struct exchange *x, uint64_t since)
 {
 	struct http_sql *q = x->sql;

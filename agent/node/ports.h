@@ -1,7 +1,7 @@
-/* Connects the ports of the rooms to the node's parts: each function fills the ports or options of
- * one room.
+/* Connects the node's subsystems to each other: each function fills in the callbacks (ports) or
+ * options of one subsystem.
  *
- * Threads: as the room that calls them says; no port blocks.
+ * Threads: each subsystem documents which thread runs its callbacks; no callback blocks.
  */
 #ifndef DROVER_AGENT_NODE_PORTS_H
 #define DROVER_AGENT_NODE_PORTS_H

@@ -117,7 +117,7 @@ static int by_sequence(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-/* A spare is created only when the segment before the one for which it is meant has its name. */
+/* N.spare is created only after segment N-1 was renamed to .seg, so that segment must exist. */
 static int check_spare(struct recovery *r, struct err *e)
 {
 	uint64_t newest = r->n > 0 ? r->sequences[r->n - 1] : 0;

@@ -46,7 +46,7 @@ static size_t shorten(double v, size_t width, char *ret_text)
 	return n > width ? number_text(v, ret_text) : n;
 }
 
-/* In the room, if the value was a number. */
+/* The value as a string. A number is formatted into `room`. */
 static struct slice text_of(const struct my_type *t, struct value in, struct buf *room)
 {
 	char number[STORED_SHOWN_MAX];
@@ -61,7 +61,7 @@ static struct slice text_of(const struct my_type *t, struct value in, struct buf
 	return buf_slice(room);
 }
 
-/* The most that a type without a length has. */
+/* The maximum size of a TEXT or BLOB type. */
 static uint64_t bytes_max(const struct my_type *t)
 {
 	switch (t->base) {
@@ -167,7 +167,7 @@ bool stored_takes(const struct my_type *type, struct slice text)
 	return letters == STORED_ALL || taken(letters, text) == text.n;
 }
 
-/* Each other character, and each byte that is none, becomes a question mark. */
+/* Replaces each character outside the character set, and each invalid UTF-8 byte, with '?'. */
 static struct slice replaced(enum stored_letters letters, struct slice text, struct buf *room)
 {
 	uint32_t c;

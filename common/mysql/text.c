@@ -11,7 +11,7 @@
 #define LIKE_STEPS_COUNTED 1024	     /* at a time */
 #define LIKE_STEPS_MAX 1000000000ull /* some seconds */
 
-/* The length of the first character; a byte that is no UTF-8 is one, too. */
+/* The length of the first character; an invalid UTF-8 byte counts as a character. */
 static size_t first(struct slice s, bool bytes)
 {
 	uint32_t c;
@@ -211,7 +211,7 @@ bool text_pad(struct slice text, int64_t length, struct slice with, bool left, b
 
 void text_soundex(struct slice text, struct buf *b)
 {
-	/* 0: a vowel, which is skipped but does not part equal sounds */
+	/* 0: a vowel, which is skipped but does not separate equal codes */
 	static const char codes[] = "01230120022455012623010202";
 	char last = 0;
 	size_t begin = b->len;
@@ -262,8 +262,9 @@ void text_natural_key(struct slice text, struct buf *b)
 		}
 		while (at + 1 < end && text.p[at] == '0')
 			at++;
-		/* Prefix the digit count less one, with a 9 for each nine; from 27 on, with its
-		 * length. */
+		/* A prefix makes longer numbers sort later. It encodes `more` as more / 9 nines and
+		 * the digit more % 9; from 27 on, as 9990, its own digit count less one, and its
+		 * digits. */
 		size_t more = end - at - 1;
 		if (more < 27)
 			buf_printf(b, "%.*s%zu", (int)(more / 9), "99", more % 9);

@@ -7,7 +7,7 @@
  * The latest time is the range's cut_us, so that all groups end at one time. The confirmed entries
  * are then included whatever their timestamps.
  *
- * A position is one in the group of the wanted namespaces, which must all be in one. Group 0 is
+ * A position refers to the log of the wanted namespaces, which must all be in one group. Group 0 is
  * restored to the time of that position.
  *
  * If a group's base copy is damaged, an earlier one of the range is used, with a longer log.
@@ -29,7 +29,7 @@ struct extract_options {
 	bool allow_missing; /* leaves out missing and damaged chunks */
 
 	struct tx_position position; /* instead of until_us; seq 0: none */
-	bool before; /* it ends before the position, or before the timestamp until_us + 1 */
+	bool before;	       /* stop before the position, or before the timestamp until_us + 1 */
 	uint64_t incarnation;  /* of the position; 0: the latest */
 	uint64_t namespace_id; /* not 0: `only` has this id and still exists; no user shards */
 };
@@ -38,7 +38,7 @@ struct extract_options {
  *
  *   {"cluster_id", "incarnation", "time_us", "doubtful": whether a clock was wrong,
  *    "damage": why an earlier base copy was used, or "",
- *    "losses": common/proto/loss.h, for the last transactions if the end names them exactly,
+ *    "losses": common/proto/loss.h, for the transactions exactly at `position` or `until_us`,
  *    "meta": path, "namespaces": [{"name", "id", "group", "seq", "term", "path"}]}
  *
  * A namespace that was never written has no file at its path. */

@@ -10,7 +10,7 @@
 /* MySQL and MariaDB ignore such a comment, and their clients do not strip it. */
 #define OPTIONS_COMMENT "/*!999999 WITH "
 
-/* information_schema is there, and nobody's to change. */
+/* Sets the plan's database. Fails if the name is too long or is information_schema. */
 static bool take_name(struct emit *m, struct slice name)
 {
 	struct plan *d = m->d;
@@ -41,7 +41,7 @@ static void put_namespace(struct emit *m, const char *verb, struct slice name, s
 	emit_end_statement(m);
 }
 
-/* 0: the statement tells none. */
+/* The collation that the statement specifies; 0: none. */
 static uint16_t collation_in(struct emit *m, const struct ast *x)
 {
 	uint16_t collation = 0;

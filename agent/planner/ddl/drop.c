@@ -54,7 +54,8 @@ static const char parent_error[] =
 static void guard(struct emit *m, const struct my_table *child, const struct my_foreign *key,
 		  const struct err *error)
 {
-	/* The first is the only SELECT that a definition may have; the second returns no rows. */
+	/* SELECT count(…) is the only query allowed in a SQL_DEFINE request. Other requests use a
+	 * DELETE that deletes nothing, because it returns no rows. */
 	emit_put(m, m->d->defines ? "SELECT count(my_fail(told)) FROM (SELECT " : "DELETE FROM ");
 	if (m->d->defines) {
 		emit_condition(m, error);
@@ -90,8 +91,8 @@ static void truncate_error(const struct catalog *c, const struct my_table *child
 	buf_done(&text);
 }
 
-/* MySQL keeps a parent even if no row refers to it. `truncating`: the error of TRUNCATE, or NULL.
- */
+/* MySQL refuses to drop or truncate a parent even if no row refers to it. `truncating`: the error
+ * of TRUNCATE, or NULL. */
 static void reject_parent(struct emit *m, const struct my_table *child,
 			  const struct my_foreign *key, const struct err *truncating)
 {
@@ -129,7 +130,8 @@ static void guard_children(struct emit *m, const struct catalog *c, struct slice
 				truncate_error(c, t, &t->foreigns[k], &error);
 			if (c->tables[i].ours)
 				reject_parent(m, t, &t->foreigns[k], list ? NULL : &error);
-			/* Nodes of release 0.1.0 cannot run the guard, and a request holds few. */
+			/* Nodes of release 0.1.0 cannot run the guard, and a request has a limited
+			 * number of statements. */
 			if (m->plain || m->d->statements_n > PLAN_STATEMENTS_MAX / 2)
 				emit_fail(m, error.detail.number, error.detail.state, "%s",
 					  error.text);
@@ -185,7 +187,8 @@ static void drop_triggers(struct emit *m, const struct ast *x)
 	drop(m, x->flags & AST_F_IF_EXISTS ? "DROP TRIGGER IF EXISTS " : "DROP TRIGGER ", name);
 }
 
-/* Others may be virtual tables, or parents of tables whose keys are not known. */
+/* Whether all the tables have a MySQL definition. Others may be virtual tables, or parents of
+ * tables whose foreign keys are not known. */
 static bool all_ours(const struct catalog *c, const struct ast *x)
 {
 	for (const struct ast *at = x->first; at; at = at->next) {

@@ -19,7 +19,7 @@ static const struct term *number_fits(struct emit *m, const struct term *v, stru
 		    v, integer, real, v);
 }
 
-/* A number may be seconds or days since any time. */
+/* Only strings are accepted as dates and times: a number's unit and epoch are unknown. */
 static const struct term *moment_fits(struct emit *m, const struct term *v, struct my_type t)
 {
 	const struct term *fraction = TERM(m, "substr(%,instr(%,'.')+1)", v, v);

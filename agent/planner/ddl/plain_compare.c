@@ -26,7 +26,8 @@ static bool all_literals(const struct ast *x)
 	return !x;
 }
 
-/* A ninth byte sorts a number between two large integers, or after all of them. */
+/* Writes a literal for a column that stores integers from 2^63 on as 8-byte blobs. A ninth byte
+ * makes a fraction sort between two such integers, and a value beyond 64 bits after all of them. */
 static void put_large(struct emit *m, const struct decimal *d)
 {
 	uint8_t bytes[NUMBER_LARGE_BYTES + 1] = {0};
@@ -58,7 +59,7 @@ static void put_literal(struct emit *m, const struct ast *x, struct my_type t)
 		put_large(m, &d);
 }
 
-/* NULL: x is no such column. *ret_row: what stands before its name. */
+/* NULL unless x is a column with such a stored form. *ret_row: "NEW.", "OLD." or "". */
 static const struct my_column *column_of(const struct emit *m, const struct my_table *t,
 					 const struct ast *x, const char **ret_row)
 {

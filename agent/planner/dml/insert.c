@@ -172,8 +172,9 @@ static void put_own_policy(struct emit *m, const struct insert *in, size_t sourc
 	}
 }
 
-/* SQLite computes all rows of a statement before it inserts the first, so a trigger's query would
- * miss the earlier ones. A REPLACE may have deleted its row already. */
+/* Whether the statement can run the BEFORE triggers itself. SQLite computes all rows before it
+ * inserts the first, so a trigger that reads a table would miss the earlier rows, or the old row
+ * that a REPLACE has already deleted. */
 static bool runs_triggers(struct emit *m, const struct insert *in)
 {
 	struct fired f = rules_fired(m, in->table, W_INSERT);

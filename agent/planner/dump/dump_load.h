@@ -1,8 +1,8 @@
 /* Rules for a session that loads a dump of another server.
  *
  * Such a session is recognized by its settings: dump tools turn foreign_key_checks off, or set
- * NO_AUTO_VALUE_ON_ZERO. Without mysql_compat it takes both, as mysqldump sets them, because
- * programs for earlier releases may spell a name in either case.
+ * NO_AUTO_VALUE_ON_ZERO. Without mysql_compat both are required (mysqldump sets both), so that the
+ * check below spares programs for earlier releases, which may vary the case of a name.
  */
 #ifndef DROVER_AGENT_PLANNER_DUMP_DUMP_LOAD_H
 #define DROVER_AGENT_PLANNER_DUMP_DUMP_LOAD_H

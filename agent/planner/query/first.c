@@ -61,7 +61,7 @@ static bool find_key(struct emit *m, const struct ast *x, const struct ast *by, 
 	return true;
 }
 
-/* `by`: what the first of ORDER BY means. */
+/* `by`: the first ORDER BY key, with an alias or position resolved. */
 static struct first of_order(struct emit *m, struct scope *scope, const struct ast *x,
 			     const struct ast *by)
 {
@@ -245,8 +245,9 @@ const struct term *first_where(struct emit *m, struct scope *scope, const struct
 	return TERM(m, "% IN (%)", rowid_of(m, f), walk(m, f, f->up, where, test));
 }
 
-/* Equal strings come as the key has them, as in MySQL. FOR UPDATE asks again for the rowids, and
- * keeps what ORDER BY may name only beside a LIMIT. */
+/* Sorts equal strings by rowid, which is index order, as in MySQL. LIMIT -1 is for FOR UPDATE: the
+ * query that finds the rowids to lock keeps the select list, which ORDER BY may refer to, only if
+ * there is a LIMIT. */
 const struct term *first_order_end(struct emit *m, const struct first *f)
 {
 	if (!f->key.table || !f->limit || f->more)

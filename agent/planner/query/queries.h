@@ -29,7 +29,7 @@ struct wish {
 struct scope_cte {
 	const struct scope_cte *next;
 	struct slice name;
-	struct slice as; /* in SQLite, where a table of its name would be hidden from views */
+	struct slice as; /* its name in SQLite, where `name` would hide a table from views */
 	const struct ast *query, *names;
 	struct plan_columns columns;
 	bool ready;
@@ -50,7 +50,8 @@ const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const
 const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
 					 const struct ast *names, const struct scope *around,
 					 bool merges, struct plan_columns *ret_columns);
-/* `form` with the number of each column, from `first` on, and AS with the column's name. */
+/* Returns a list of "FORM AS name" for the columns. The % in `form` becomes the column's number,
+ * counted from `first`. */
 const struct term *queries_rename(struct emit *m, const char *form, uint32_t first,
 				  const struct plan_column *columns, uint32_t n);
 

@@ -1,10 +1,10 @@
 /* A row that a foreign key changes or deletes fires no trigger in MySQL, and keeps its ON UPDATE
  * time. SQLite does not tell such a change from a statement's.
  *
- * So each statement lists the changes that it makes itself, as in "UPDATE `t`,": a client's in its
- * settings, and a trigger's in a register. my_is_direct() looks a change up in the innermost list
- * (agent/store/functions/local.h). If a DELETE cascades within its table, it runs row by row and
- * names the row, too.
+ * So each statement lists the changes that it makes itself, as in "UPDATE `t`,": a client's
+ * statement in a setting (my_setting), and a trigger's statement in a register (my_local).
+ * my_is_direct() looks a change up in the innermost list (agent/store/functions/local.h). If a
+ * DELETE cascades within its table, it runs row by row and also records the current rowid.
  *
  * Without a list, every change is direct and fires triggers. That is so for other protocols, and in
  * a database that has a trigger in SQLite's dialect or in the format of release 0.2.0.
@@ -18,7 +18,7 @@
 bool cascade_reaches(const struct my_table *t, enum word event);
 /* The condition for a trigger. */
 const struct term *cascade_is_direct(struct emit *m, const struct my_table *t, enum word event);
-/* An expression that makes the queued row the only one that is deleted directly. */
+/* For a row-by-row DELETE: an expression that records `rowid` as the only row deleted directly. */
 const struct term *cascade_name_row(struct emit *m, const struct my_table *t, const char *rowid);
 
 /* The list of an INSERT, UPDATE or DELETE. */

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* --- what the query can want --- */
+/* --- the columns that the query uses --- */
 
 /* The columns that a part of the query names. */
 static uint64_t named_in(const struct scope_table *s, const struct ast *x)
@@ -83,7 +83,7 @@ static void put_user_shards(struct schema_rows *r)
 
 static void put_database(struct schema_rows *r)
 {
-	/* Only SHOW for one table tells of temporary ones. */
+	/* Temporary tables appear only in a SHOW for one table. */
 	const struct catalog *c = catalog_with(r->catalog, r->wish->one_table);
 
 	for (uint32_t i = 0; r->source->of_table && i < c->tables_n && emit_ok(r->m); i++) {
@@ -117,7 +117,7 @@ bool schema_may_query(const struct schema_rows *r)
 {
 	const struct plan_session *s = r->m->c->session;
 
-	/* Other users could read rows that became part of a definition. */
+	/* Not for a view or trigger: it would store the rows, where other users could read them. */
 	return !is_stored(r->m) && !s->describes && s->results;
 }
 
@@ -141,8 +141,7 @@ static void put_catalog(struct schema_rows *r, const char *name)
 	if (user_shards_parent(m, r->catalog) && m->statement->kind != AST_SHOW &&
 	    m->statement->kind != AST_DESCRIBE)
 		user_shards_refuse(m, slice_str("information_schema"));
-	/* The definitions of other databases are not those that the statement is checked against.
-	 */
+	/* The plan keeps the schema version of the database in which the statement runs. */
 	if (!schema_runs_there(r))
 		m->d->schema = schema;
 	r->database = slice_str(r->catalog->database);
@@ -189,7 +188,7 @@ void schema_write(struct schema_rows *r)
 	/* 0.1.0 nodes have only SQLite's collations. */
 	const char *folding = m->plain ? " COLLATE NOCASE AS " : " COLLATE my_ci AS ";
 
-	r->wanted |= 1; /* for COUNT(*), and for select_outer.c */
+	r->wanted |= 1; /* COUNT(*) needs a column, and outer_tie() uses the first */
 	emit_put(m, "(SELECT ");
 	for (uint32_t i = 0, n = 0; i < r->scope->columns_n; i++) {
 		if (!(r->wanted >> i & 1))

@@ -132,7 +132,7 @@ int sequences_before(struct sequences *q, struct connection *c,
 
 	statement_tables_merge(&q->watched, tables);
 	statement_tables_merge(&q->tables, tables);
-	if (!q->used && q->tables.n > tables->n) { /* the last request's would be read in vain */
+	if (!q->used && q->tables.n > tables->n) { /* drop earlier requests' tables */
 		rows_done(&q->known);
 		q->tables = *tables;
 		have.n = 0;

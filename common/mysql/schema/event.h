@@ -26,9 +26,9 @@
 	TEXT(nonce) /* random, so that no two versions are equal */            \
 	TEXT(every) /* such as 2 or 1:30; empty if it occurs once */           \
 	TEXT(unit)                                                             \
-	NUMBER(starts_s) /* or AT */                                           \
+	NUMBER(starts_s) /* STARTS, or AT for a one-time event */              \
 	NUMBER(ends_s)                                                         \
-	NUMBER(enabled_s) /* or scheduled; earlier occurrences do not count */ \
+	NUMBER(enabled_s) /* last enabled or rescheduled; no runs before it */ \
 	NUMBER(altered_s)                                                      \
 	NUMBER(status)                                                         \
 	NUMBER(preserve)
@@ -58,7 +58,7 @@ void event_print_block(const struct event *e, struct buf *b);
 /* Its last occurrence up to that time; 0: there is none. `zone` is its time_zone. Intervals of more
  * than an hour follow the local clock when summer time begins or ends. */
 int64_t event_latest(const struct event *e, const struct zone *zone, int64_t until_s);
-/* Between seconds since 1970 and a local date and time. The second takes NULL for UTC. */
+/* Convert between seconds since 1970 and local time. For event_utc(), a NULL zone is UTC. */
 struct moment event_local(const struct zone *zone, int64_t time_s);
 int64_t event_utc(const struct zone *zone, const struct moment *local);
 

@@ -22,8 +22,8 @@ struct request {
 	size_t changes_n; /* its operations, without the last one about the directory */
 	uint64_t asked_us;
 	uint32_t steps;	 /* by how much the generation rises if nobody else changes the file */
-	uint32_t errors; /* the inode's at the beginning */
-	uint32_t set;	 /* the inode's */
+	uint32_t errors; /* inode.errors when the request was sent */
+	uint32_t set;	 /* inode.set: the attributes that the request sets */
 };
 
 /* Changes up to i->saved have been saved or lost. The caller has a reference. */
@@ -68,7 +68,7 @@ static void fail(struct inode *i, int error, const char *why, struct inode_waite
 	i->set = 0;
 	dirs_made(i->mount, i);
 	i->saved = i->wanted = i->changes;
-	i->errors++; /* what is on its way does not count any more */
+	i->errors++; /* invalidates the requests in flight */
 	/* Later calls report it, when a restore may have brought the file system back. */
 	i->error = error == ENODEV ? EIO : error;
 	if (error == ENOSPC || error == EDQUOT)
@@ -139,8 +139,8 @@ void save_seal(struct inode *i, struct inode_waiter **ready)
 		bunch_unref(b); /* all of it was overwritten */
 }
 
-/* Stores the wanted bytes that are only in memory. Those that were meant for the metadata are among
- * them if the file has grown meanwhile. */
+/* Stores on the nodes the data to be saved that is only in memory. That includes data that was to
+ * be stored inline in the metadata, if the file has since grown too large. */
 static void store_all(struct inode *i, struct inode_waiter **ready)
 {
 	if (i->filling && i->filling->born <= i->wanted)
@@ -161,7 +161,7 @@ static void set_saving(struct inode *i, enum extent_state state)
 			i->extents.all[k].state = state;
 }
 
-/* What was on its way is now what the cluster has. `attr` is NULL if it no longer has the file. */
+/* Marks the request's changes as saved. `attr` is NULL if the cluster no longer has the file. */
 static void settle(struct inode *i, const struct request *r, const struct fs_attr *attr,
 		   struct inode_waiter **ready)
 {
@@ -179,8 +179,8 @@ static void settle(struct inode *i, const struct request *r, const struct fs_att
 	wake(i, 0, ready);
 }
 
-/* Another host has created the name first. The open had O_TRUNC, so it is as if it had come later,
- * provided that it would have been allowed. */
+/* Another host has created the name first. Our open had O_TRUNC, so it is treated as a later open
+ * that truncates that file, if the file's permissions allow it. */
 static void change_over(struct inode *i, const struct request *r, const struct fs_attr *attr,
 			struct inode_waiter **ready)
 {
@@ -328,7 +328,7 @@ static void send(struct inode *i, struct request *start, struct inode_waiter **r
 
 	if (r && i->gone) {
 		settle(i, start, NULL, ready);
-	} else if (r && start->changes_n == 0) { /* what was wanted went with the last request */
+	} else if (r && start->changes_n == 0) { /* an earlier request had all the changes */
 		i->saved = i->going;
 		wake(i, 0, ready);
 	} else {
@@ -375,7 +375,7 @@ void save_proceed(struct inode *i, struct inode_waiter **ready)
 	}
 	if (error == ENOMEM)
 		fail(i, ENOMEM, "out of memory", ready);
-	if (error) /* `stored` goes on from here */
+	if (error) /* stored() calls this function again */
 		return;
 	i->going = i->wanted;
 	i->set = 0;

@@ -122,7 +122,7 @@ static void make_bytes(struct draw *d, const struct generator *g, struct cell *c
 		for (size_t k = 0; k < 8; k++, eight >>= 8)
 			d->room->at[i + k] = (char)eight;
 	}
-	/* The random number leads back to the row. */
+	/* A unique value starts with the row's random number, which differs for every row. */
 	for (size_t k = 0; d->m->column->unique && d->type == &d->m->column->type && k < 8; k++)
 		d->room->at[k] = (char)(d->from.random >> 8 * k);
 	end_text(d, c, CELL_BYTES, d->room->at + n);
@@ -139,7 +139,7 @@ static void make_id(struct draw *d, const struct generator *g, struct cell *c)
 	end_text(d, c, CELL_TEXT, d->room->at + ULID_TEXT_BYTES);
 }
 
-/* Values of a set do not repeat: each is taken with the share of those that are still missing. */
+/* Values of a set do not repeat: each is chosen with probability (still needed) / (still left). */
 static void make_sample(struct draw *d, const struct generator *g, struct cell *c)
 {
 	struct prng p = {d->from.random};
@@ -262,9 +262,9 @@ static void make(struct draw *d, const struct generator *g, struct cell *c)
 	}
 }
 
-/* Random numbers of later versions lie elsewhere on the same circle: each version has the same
- * distribution, and values that follow each other differ if they are not very frequent. Of two
- * values it is always the other one's turn. */
+/* Each version adds a constant to the row's random number, modulo 2^64. So all versions have the
+ * same distribution, and consecutive versions differ unless the value is very frequent. A generator
+ * with only two values alternates between them. */
 static void make_version(const struct maker *m, struct room *room, uint64_t row, uint32_t version,
 			 struct cell *ret_cell)
 {

@@ -1,4 +1,4 @@
-/* From the type of a column in a server's words to that in a schema file. */
+/* Translates a column's type, as a server reports it, to a type of the schema file. */
 #include "console/testing/load/drivers/introspect/introspect_found.h"
 
 #include "common/json.h"
@@ -15,7 +15,7 @@
 
 enum { MY = 1 << SQL_OF_MYSQL, PG = 1 << SQL_OF_POSTGRESQL, DR = 1 << SQL_OF_DROVER, ANY = 7 };
 
-/* The first row counts whose words the type begins with. */
+/* The first entry whose `words` begin the declared type is used. */
 static const struct {
 	const char *words;
 	unsigned dialects;
@@ -134,7 +134,7 @@ static void set_decimal(struct found_database *d, struct found_column *c, const 
 	c->exact = sscanf(rest, " (%4u ,%4u", &precision, &scale) >= 1;
 	if (!c->exact)
 		scale = 2;
-	/* Values have 18 digits, of which some must be left before the point. */
+	/* Generated values have at most 18 digits: leave some of them before the point. */
 	if (scale > 12 && precision > NUMBER_SCALE_MAX && precision >= scale)
 		precision -= scale - 12, scale = 12, c->exact = false;
 	if (precision > 65)
