@@ -314,7 +314,8 @@ static void note_durable(struct store *s, const struct checkpoint_round *r)
 	for (size_t i = 0; i < r->n; i++) {
 		struct namespace *ns = r->changed[i];
 		uint64_t entry = r->commits[i].committed;
-		/* The file that is about to replace this one may have no later entries. */
+		/* During a repair, `durable` must not pass log_kept_for_repair, because the
+		 * replacement file may end at that entry. */
 		if (entry > ns->durable && entry <= ns->log_kept_for_repair) {
 			ns->durable = entry;
 			ns->unsaved = true;

@@ -59,7 +59,8 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 		code = transact_resume(t, e);
 		return code ? code : copy_records(run, t, e);
 	}
-	/* Nobody can have written since the schema was changed; if somebody has, it is lost. */
+	/* Schema changes can only be committed unchanged. The lock on the namespace should have
+	 * kept other writers out; if one got in, the transaction fails. */
 	if (ns->transactions.locks.everything == &t->owner)
 		return err_set(e, ERR_CONFLICT,
 			       t->other_format ? "FEED_ROWS was changed during a transaction with "

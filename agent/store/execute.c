@@ -291,8 +291,9 @@ static int undo_request(struct batch *b, struct run *run, struct err *e)
 	return code;
 }
 
-/* After a refused read, nothing may use the database before the rollback. Locks and reserved keys
- * would, and virtual tables have state of their own. */
+/* Whether the request may be postponed when a page is not cached (sqlite/prefetch.h). After that
+ * failed read, nothing may use the database before the rollback. The code for locks and reserved
+ * keys would, and virtual tables have state of their own. */
 static bool can_postpone(const struct run *run)
 {
 	const struct namespace *ns = run->ns;
@@ -425,7 +426,8 @@ static int prepare(struct namespace *ns, bool *ret_inherited, struct err *e)
 {
 	int code = namespace_set_mode(ns, MODE_EXECUTE, e);
 
-	if (ns->transactions.history_index != ns->applied) { /* it has applied or lost entries */
+	/* The namespace has applied or lost entries since the last batch. */
+	if (ns->transactions.history_index != ns->applied) {
 		history_restart(&ns->transactions.history, ns->applied);
 		dedup_forget(&ns->unchanged);
 	}

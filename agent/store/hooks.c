@@ -40,7 +40,8 @@ static int opened(struct namespace *ns, struct err *e)
 	sqlite3_update_hook(ns->connection.db, on_row, ns);
 	ns->applier.before_text = online_before_drop;
 	ns->applier.before_text_ctx = ns;
-	/* That hook misses the rows that REPLACE deletes, and the old rowid of a row that moves. */
+	/* SQLite's update hook misses the rows that REPLACE deletes, and the old rowid of a row
+	 * that moves. The capture and the applier report those. */
 	ns->capture.words = ns->applier.words = &ns->words;
 	ns->capture.reserve = reserve_note;
 	interpreter_allow_writes(&ns->connection, nested_run, ns);
@@ -101,7 +102,9 @@ static int run_kind(struct run *run, const struct sql_statement *q, struct err *
 		if (run->r->statement || run->step ||
 		    (run->ns && run->r->change != CHANGE_PREPARED))
 			return run_sqlite(run, q, e); /* which rejects it */
-		run->writes = !run->ns; /* or the nodes have done it by now: online/request.h */
+		/* On the writer, the nodes have already vacuumed (online/request.h), so nothing is
+		 * left to do. */
+		run->writes = !run->ns;
 		break;
 	default:
 		return run_sqlite(run, q, e);

@@ -362,7 +362,7 @@ static int follow_schema(struct namespace *ns, uint64_t index, int code, struct 
 	namespace_schema_changed_by(ns, code ? LISTING_ANY : a->schema_changed);
 	if (!code && a->defines && !(code = journal_prepare(ns, e)))
 		journal_add(ns, index);
-	else if (!code) /* now, while the kind of the change is known */
+	else if (!code) /* reload now, while the kind of change is known */
 		code = schema_load(&ns->schema, e);
 	return code;
 }
@@ -434,7 +434,8 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 
 	if (group_meta_is_dropped(&s->meta, head->namespace)) {
 		MARK(entry_of_a_dropped_namespace);
-		if (s->unfinished) /* it was marked between two parts */
+		/* The namespace was dropped between two parts of a large write. */
+		if (s->unfinished)
 			lose(s, s->unfinished);
 		s->unfinished = NULL;
 		return 0;
@@ -445,7 +446,8 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 	code = apply_to(s, ns, head, index, term, payload, e);
 	if (code)
 		return ns->copy.stopped || damage_stop(ns, DAMAGE_MISMATCH, e) ? 0 : code;
-	/* It fits now, for example because the node has another SQLite. */
+	/* The entry that did not match the rows has now been applied, for example because the node
+	 * has another version of SQLite. So the copy no longer counts as damaged. */
 	if (store_is_damaged(s) && store_copy_status(s, ns->id, &status) &&
 	    index >= status.damage.entry)
 		store_clear_damage(s, ns->id, DAMAGE_MISMATCH);

@@ -19,7 +19,7 @@
 enum disk_growth {
 	GROWTH_ALLOWED,
 	GROWTH_DENIED_HERE,	/* this node has had to use its reserve */
-	GROWTH_DENIED_BY_VOTERS /* so many other voters have that every majority includes one */
+	GROWTH_DENIED_BY_VOTERS /* every majority includes a voter that has used its reserve */
 };
 
 /* All zeros: nothing is measured, and there is no limit. */

@@ -119,8 +119,9 @@ static int write_definition(struct connection *c, const char *name, const char *
 				: connection_exec(c, "SELECT 1 FROM sqlite_schema LIMIT 1", e);
 }
 
-/* The index of the primary key is the table itself, and has a number among those of the table's
- * constraints. If an edit moved it, SQLite would take another index's B-tree for the table. */
+/* Returns N in sqlite_autoindex_TABLE_N, the primary key index of a WITHOUT ROWID table. That index
+ * is the table itself, so if an edit of the definition changed N, SQLite would take another index's
+ * B-tree for the table. */
 static int key_number(struct connection *c, const char *table, int64_t *ret_number, struct err *e)
 {
 	return own_sql_int(c, ret_number, e,
@@ -182,7 +183,7 @@ static int fill(struct connection *c, const struct rebuild_object *o, struct err
 {
 	if (!o->is_table)
 		return own_sql_run(c, e, "REINDEX main.\"%w\"", o->name);
-	/* The first time for VIRTUAL columns, whose entries the UPDATE may look for. */
+	/* Reindex before the UPDATE too: it may look up index entries of VIRTUAL columns. */
 	int code = run_result(c, REINDEX_CONSTRAINTS, o->name, e);
 	if (!code)
 		code = run_result(c, UPDATE_ROWS, o->name, e);

@@ -239,7 +239,7 @@ sqlite3_stmt *duplicates_prepare_insert(struct schema *s, const struct statement
 
 /* --- triggers --- */
 
-/* The table whose name follows the token before `at`, and perhaps a conflict policy. */
+/* The hash of the next table name from `at` on, after an optional "OR policy"; 0: none. */
 static uint64_t table_after(struct slice sql, size_t at)
 {
 	struct token t = token_next(sql, &at);
@@ -267,7 +267,8 @@ bool duplicates_read_trigger(struct footprint *f, struct slice sql)
 		upsert |= token_is_word(before, "DO");
 		skips |= (token_is_word(before, "OR") && token_is_word(t, "IGNORE")) ||
 			 (upsert && (token_is_word(t, "NOTHING") || token_is_word(t, "WHERE")));
-		/* It names another table if its own has been renamed. */
+		/* my_duplicate() reports the skipped rows, unless a rename has left it with the
+		 * table's old name. */
 		if (token_is_word(t, "my_duplicate") && table_after(sql, at + 1) == table)
 			skips = false;
 		f->trigger_skips_row |=

@@ -51,7 +51,7 @@ bool footprint_is_point(const struct footprint *f)
 	       (only->point && (f->query || (only->role == FINDER_TARGET && only->keys.n == 1)));
 }
 
-/* Of an INSERT … VALUES that has nothing else. */
+/* The number of rows in INSERT … VALUES; 0 if it has a query, or a clause after the rows. */
 static uint32_t count_given(struct slice sql)
 {
 	size_t at = 0;

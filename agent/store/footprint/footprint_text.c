@@ -144,7 +144,8 @@ static void add_cte(struct rewriting *w, struct text_span text)
 {
 	uint64_t name = name_at(w, text.from);
 
-	/* Its name must be unambiguous. A recursion may end only by an outer LIMIT. */
+	/* A CTE cannot be copied into a finder if its name is ambiguous, or if it is recursive: the
+	 * recursion may rely on an outer LIMIT to end. */
 	w->ctes_stay |= is_cte(w, text.from) || schema_object(w->schema, name);
 	for (uint32_t at = text.from + 1; at < text.to; at++)
 		w->ctes_stay |= name_at(w, at) == name;

@@ -93,7 +93,7 @@ static int clear_all(struct fsdb_work *w, struct stored_inode *i, uint64_t from,
 	return from < to && i->a.stored ? clear(w, i, from, to, &left) : 0;
 }
 
-/* Replaces the bytes of a file whose old ones are gone, or that has FS_INLINE. */
+/* Makes `data` the whole inline contents of a file that is inline or has been emptied. */
 static int put_inline(struct fsdb_work *w, struct stored_inode *i, struct slice data)
 {
 	int code = 0;
@@ -466,7 +466,7 @@ int body_append(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *re
 	if (code || (code = get_file(w, op->ino, &i)))
 		return code;
 	code = op->flags & FS_INLINE ? append_bytes(w, &i, op->data) : append_pieces(w, op, &i);
-	/* For other writes the kernel does this. */
+	/* Writing removes the file's capabilities. For other writes the kernel does that. */
 	if (!code && i.a.flags & INODE_XATTRS)
 		code = fsdb_do(w, FSDB_XATTR_DROP,
 			       WITH(num(op->ino), bytes(slice_str(FS_CAPABILITY))));

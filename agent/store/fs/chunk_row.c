@@ -89,7 +89,8 @@ static int expired_ns(struct fsdb_work *w, int64_t margin_ns, int64_t *ret_ns)
 
 	if (!code)
 		code = fsdb_super(w, FSDB_PURGED, &purged_ns);
-	/* Without a trash period, nothing may name a chunk again at all. */
+	/* Without a trash period, an unused chunk expires at once and cannot be referenced
+	 * again. */
 	int64_t ns = hours ? w->now_ns - hours * HOUR_NS - margin_ns : w->now_ns;
 	*ret_ns = ns > purged_ns ? ns : purged_ns;
 	return code;

@@ -13,10 +13,10 @@
 #define GROUP_PIECES_MAX 1024
 #define WASTE_BYTES_MIN 65536
 
-/* What rewriting a group must gain: either of the two. */
+/* A group is rewritten if that saves enough pieces or chunks, or frees enough unused bytes. */
 struct threshold {
-	unsigned saved, bytes_per_saved; /* pieces or chunks; bytes copied for each, at most */
-	unsigned waste_percent;		 /* of the bytes copied */
+	unsigned saved, bytes_per_saved; /* minimum saved; maximum bytes copied for each */
+	unsigned waste_percent;		 /* minimum bytes freed, relative to the bytes copied */
 };
 static const struct threshold idle_file = {3, 256 << 10, 25}, active_file = {256, 16 << 10, 100};
 

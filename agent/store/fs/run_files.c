@@ -22,7 +22,7 @@
 
 typedef int verb(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
-/* The agent has checked the feature level by now. */
+/* FS_PROBE has nothing to do here: the agent has already checked the feature level. */
 static int probe(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	(void)w, (void)op, (void)reply;

@@ -24,9 +24,9 @@ struct sum {
 	int scale;
 	bool real, reals; /* `reals`: not all values were integers */
 	int more_digits;
-	struct decimal more; /* of values, and of the total, that have more digits */
+	struct decimal more; /* the part of the sum that has too many digits for `total` */
 	double real_total;
-	double lost; /* by rounding real_total; it counts once rows leave a window */
+	double lost; /* rounding error of real_total; added back once rows leave a window */
 	bool slides;
 	bool unmarked; /* the values have lost their subtypes, and a text is a decimal */
 };
@@ -37,7 +37,7 @@ static struct decimal total_of(const struct sum *s)
 	struct decimal low = decimal_of_int((int64_t)(s->total % 1000000000000000000));
 	struct decimal unit = decimal_of_int(1000000000000000000);
 
-	/* Neither can be too large for a decimal. */
+	/* Neither the product nor the sum can overflow a decimal. */
 	decimal_multiply(&high, &unit, &high);
 	decimal_add(&high, &low, &high);
 	high.scale = (unsigned)s->scale;
@@ -201,7 +201,7 @@ static void average_final(sqlite3_context *c)
 		return;
 	struct decimal d = total_of(s), n = decimal_of_int(s->n);
 	unsigned scale = scale_of(s) + (unsigned)s->more_digits;
-	/* The planner's number of digits is where a quotient is cut. */
+	/* If the planner has given a number of digits, the average is truncated to that scale. */
 	bool cuts = sqlite3_user_data(c) && s->more_digits < DECIMAL_SCALE_MAX;
 	scale = cuts ? (unsigned)s->more_digits : scale;
 	if (!s->real && decimal_divide(&d, &n, scale, cuts ? DECIMAL_CUT : DECIMAL_ROUND, &d))

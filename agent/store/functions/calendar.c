@@ -12,7 +12,7 @@
 #define EPOCH_US (MOMENT_EPOCH_DAYS * MOMENT_DAY_US)
 #define UNIX_MOST 32536771199ll /* in the year 3001 */
 
-/* Digits of a fraction that came as a number; texts have six. */
+/* The number of fractional digits of a numeric argument; 6 for a string. */
 static int digits_of(sqlite3_value *v)
 {
 	struct decimal d;
@@ -137,7 +137,7 @@ static void addtime(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	if (m.date && moment_days(&m) < 0)
 		return;
-	m.micro = m.digits ? m.micro : 0; /* of a time that was cut to the longest */
+	m.micro = m.digits ? m.micro : 0; /* drops the fraction of a time clamped to the maximum */
 	by.micro = by.digits ? by.micro : 0;
 	int64_t us = sqlite3_user_data(c) ? -moment_us(&by) : moment_us(&by);
 	us += moment_us(&m);
@@ -368,8 +368,8 @@ static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
-/* my_zone_reach(utc, zone, direction): `utc`, moved by the most that offsets differ if the zone's
- * changes within that time. agent/planner/expr/clock.h */
+/* my_zone_reach(utc, zone, direction): `utc`, moved by 27 hours (the most that two offsets can
+ * differ) if the zone's offset changes within 27 hours of it. See agent/planner/expr/clock.h. */
 static void zone_reach(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	enum { HOUR = 3600, HOURS = 27 };

@@ -27,8 +27,8 @@ struct walk_cursor {
 	struct walk_row row;
 	enum letters_order order;
 	int64_t wanted; /* how many are still to be taken; less than 0: all */
-	bool taken;	/* this row */
-	int last_type;	/* of the last one that was wanted */
+	bool taken;	/* the current row was counted as taken */
+	int last_type;	/* with `last`: the value of the last wanted row, to find ties */
 	struct buf last;
 	int64_t vain, vain_max;
 	char *table;
@@ -267,7 +267,8 @@ static void like_start(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	struct slice pattern = argument_text(values[0], rooms[0]),
 		     escape = n > 1 ? argument_text(values[1], rooms[1]) : slice_str("\\");
-	/* A letter would escape in all its spellings. */
+	/* No prefix unless the escape is punctuation: a letter would also escape in its other cases
+	 * and accents. */
 	bool is_sign = escape.n == 1 && ispunct(*escape.p);
 
 	result_init(c, &b);

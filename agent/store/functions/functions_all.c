@@ -47,7 +47,7 @@ int functions_register(sqlite3 *db, struct err *e)
 		checked_functions,
 		NULL,
 	};
-	/* Those that need more than a table. */
+	/* Modules that need their own registration code, not just a table of functions. */
 	static int (*const others[])(sqlite3 * db, struct err * e) = {sizes_register,
 								      functions_register_json,
 								      functions_register_aggregate,

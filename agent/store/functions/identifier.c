@@ -10,7 +10,7 @@
 #define UUID_BYTES 16
 #define SHOWN_MAX 128 /* of a text in an error */
 
-/* Where each byte comes from if the slow part of the time goes first, for the sake of keys. */
+/* Byte order for the swap flag: the high bits of the timestamp go first, so keys sort by time. */
 static const uint8_t swapped[UUID_BYTES] = {6, 7, 4, 5, 0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15};
 
 static bool dash_before(size_t byte)
@@ -18,7 +18,7 @@ static bool dash_before(size_t byte)
 	return byte == 4 || byte == 6 || byte == 8 || byte == 10;
 }
 
-/* 32 digits, with all four dashes or none; with them also in braces. */
+/* Accepts 32 hex digits, with all four dashes or none. The form with dashes may be in braces. */
 static bool read_uuid(struct slice text, uint8_t *ret_bytes)
 {
 	if (text.n == 38 && text.p[0] == '{' && text.p[37] == '}')

@@ -145,8 +145,8 @@ static bool collect(void *ctx, struct json_node *node)
 	return true;
 }
 
-/* The copies have the nodes' links, since
- * these stay where they are. */
+/* Makes an array of shallow copies of the matches, because the originals must stay linked in their
+ * document. */
 static struct json_node *list_of(struct json_tree *t, struct json_matches *f)
 {
 	struct json_node *list = json_tree_node(t, JSON_NODE_ARRAY, slice_of("", 0));

@@ -59,7 +59,7 @@ static void refuse(struct json_table_state *t, unsigned number, const char *stat
 	t->failed = true;
 }
 
-/* A path as the columns have it: a string without escapes, mostly. */
+/* Finds the matches of a column's path, which is given as a JSON string. */
 static struct json_table_matches find(struct json_table_state *t, const struct json_node *path,
 				      struct json_node *from)
 {

@@ -402,7 +402,8 @@ static void sure(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_value(c, values[0]);
 }
 
-/* my_uncut(x): x, as a computed time in a strict write. The longest one stands for any beyond. */
+/* my_uncut(x): x, a time computed in a strict write. Fails if it is the maximum TIME, because that
+ * may be the result of clamping a larger value. */
 static void uncut(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct moment m;

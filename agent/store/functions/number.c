@@ -140,8 +140,8 @@ static bool divides(sqlite3_context *c, int n, sqlite3_value **values)
 	return argument_double(values[1]) != 0;
 }
 
-/* Quotients have more digits than they show, so that 1/3*3 is 1; my_settled ends that, or my_round.
- * my_divide(a, b[, digits that it shows]) */
+/* my_divide(a, b[, displayed scale]). A quotient keeps more digits than it displays, so that 1/3*3
+ * is 1. my_settled or my_round removes the extra digits. */
 static void divide(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct decimal a, b, r;
@@ -157,7 +157,7 @@ static void divide(sqlite3_context *c, int n, sqlite3_value **values)
 	    scale < LEAST_SCALE)
 		scale = LEAST_SCALE;
 	scale = n > 2 ? (unsigned)sqlite3_value_int(values[2]) : scale + MORE_DIGITS;
-	unsigned kept = (scale + 8) / 9 * 9; /* the others are cut, not rounded */
+	unsigned kept = (scale + 8) / 9 * 9; /* further digits are truncated, not rounded */
 	if (decimal_divide(&a, &b, kept, DECIMAL_CUT, &r))
 		result_decimal(c, &r, scale);
 	else

@@ -8,7 +8,8 @@ struct numbering_state {
 	bool off;
 };
 
-/* SQLite then takes all rows before it inserts the first one. */
+/* The table's last number, and whether it has user triggers. With triggers, SQLite computes all
+ * rows before it inserts the first, so my_number() cannot tell which were skipped. */
 static const char triggers[] =
 	"SELECT max(coalesce((SELECT seq FROM main.sqlite_sequence WHERE name=?1 COLLATE "
 	"NOCASE),0),"

@@ -167,7 +167,7 @@ static bool is_within(const struct index_walk *w, struct letters_place a, struct
 	       (!w->has_most || letters_compare_places(w->order, b, most) <= 0);
 }
 
-/* Does SQLite read these texts by itself? */
+/* Whether this range of the index lies within walk_span(), which SQLite reads without the walk. */
 static bool is_in_span(const struct index_walk *w, struct slice first, struct slice behind)
 {
 	return w->way == WALK_REST && nocase(first, buf_slice(&w->span_from)) >= 0 &&
@@ -240,7 +240,7 @@ static void find_behind(struct index_walk *w, struct slice beginning, bool ends)
 	w->rc = buf_ok(&w->behind) ? w->rc : SQLITE_NOMEM;
 }
 
-/* Of the branch that ends before w->behind. */
+/* Whether the branch with this prefix, which ends before w->behind, may have rows to return. */
 static bool is_wanted(const struct index_walk *w, struct slice beginning)
 {
 	return !is_in_span(w, beginning, buf_slice(&w->behind)) &&

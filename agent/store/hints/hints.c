@@ -8,8 +8,8 @@
 
 #include <stdlib.h>
 
-#define DENSE_ROWS 32 /* for each value: from there on, searching is cheaper than reading on */
-#define MARK_BYTES_MAX (HINT_NAME_MAX + 128) /* by which the text grows for a mark */
+#define DENSE_ROWS 32 /* rows per value from which seeking the next value beats scanning */
+#define MARK_BYTES_MAX (HINT_NAME_MAX + 128) /* maximum growth of the query per mark */
 
 static bool is_dense(const struct marked *m, const struct hint_mark *k)
 {

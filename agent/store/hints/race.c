@@ -9,7 +9,7 @@
 
 #define FIRST_ROWS 32
 #define GROWTH 8
-#define TABLE_SHARE 8 /* a key that finds more of a table saves little */
+#define TABLE_SHARE 8 /* a key that matches over 1/8 of the table saves little */
 #define LOSER 0.5
 #define LOSER_TO_ORDER 0.9
 
@@ -18,7 +18,7 @@ struct race_numbers {
 };
 
 struct runner {
-	struct hint_mark *last; /* of its conditions; NULL: there is no such key */
+	struct hint_mark *last; /* the key's last condition; NULL: there is no such key */
 	struct buf sql;		/* without the number after OFFSET */
 	double table_rows, rows_max;
 	double rows; /* upper bound; 0: not known */
@@ -73,7 +73,8 @@ static bool is_in(const struct runner *r)
 	return r->last && r->table_rows > SAMPLE_ROWS_MIN;
 }
 
-/* Returns whether one has run out of rows. */
+/* Counts each key's rows, with a limit that grows each round. Returns whether some key has won, by
+ * having no more rows than the limit. */
 static bool run_rounds(const struct marked *m, struct runner *runners)
 {
 	bool won = false, goes_on = true;
@@ -95,7 +96,7 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 	return won;
 }
 
-/* `r` has taken part in the race, which some key may have `won`. */
+/* Decides the query's HINTED_FEW and HINTED_MANY marks from r's count. `won`: some key has won. */
 static void tell(struct marked *m, int64_t query, const struct runner *r, bool won)
 {
 	for (struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
@@ -124,7 +125,7 @@ static void run_one(struct marked *m, unsigned first, bool *seen)
 	bool won = run_rounds(m, runners);
 	double loser = won ? LOSER : race.ordered ? LOSER_TO_ORDER : 0;
 	for (struct runner *r = runners; r < runners + HINT_KEYS_MAX; r++) {
-		/* Few different numbers, so that the texts repeat and stay prepared. */
+		/* Rounded to a power of two, so that query texts repeat and stay in the cache. */
 		double p = r->rows ? exp2(floor(log2(r->rows / 4 / r->table_rows))) : loser;
 		if (!p && r->rows_max == r->table_rows / TABLE_SHARE)
 			p = LOSER;

@@ -12,15 +12,15 @@
 #include <string.h>
 #include <xxhash.h>
 
-#define REST_TIMES 4	    /* an index is not built again for so many times its building time, */
-#define REST_FREE_MS 100    /* unless that was less than this */
-#define TOO_LARGE_MS 600000 /* nor for so long after it did not fit */
+#define REST_TIMES 4	    /* delay before a rebuild, as a multiple of the build time */
+#define REST_FREE_MS 100    /* a build quicker than this causes no delay */
+#define TOO_LARGE_MS 600000 /* delay before a rebuild if the index was too large */
 #define CHECK_ROWS 256	    /* rows between clock checks */
 #define PAST_STATES 1024
 #define FEW_ROWS 100 /* candidates that are quick to try, however small the table is */
 
 struct word_index {
-	char *path, *query; /* the file, and the rows from rowid ?1 on */
+	char *path, *query; /* the database file; SQL that reads the rows from rowid ?1 on */
 	uint64_t table;
 	enum weights weights;
 	struct row_log log;
@@ -49,7 +49,7 @@ static struct {
 	atomic_uint n;
 } all = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* --- the list; the first three with its lock --- */
+/* --- the list of indexes; the first three functions need its lock --- */
 
 static void release(struct word_index *x)
 {
@@ -477,7 +477,8 @@ bool word_index_search(struct connection *c, const char *table, struct slice col
 
 /* --- counting the rows of a word, or all rows if it is NULL --- */
 
-/* Counts those that the index is sure of, and adds the others to *unsure. With x's lock. */
+/* Counts the rows with the word (NULL: all rows) for which the index is exact, and adds the
+ * doubtful rows to *unsure. The caller holds x's lock. */
 static uint64_t count_indexed(const struct word_index *x, const struct fulltext_word *w,
 			      struct row_list *unsure)
 {

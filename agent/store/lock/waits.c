@@ -107,7 +107,7 @@ bool waits_begin(struct locks *l, struct lock_owner *me, const struct lock_reque
 	return true;
 }
 
-/* Puts a request first among those that the waiter has met. */
+/* Moves or adds a lock request to the front of the waiter's list of conflicts. */
 static void want(struct waiter *w, const struct lock_request *q)
 {
 	uint32_t at = 0;

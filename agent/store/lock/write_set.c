@@ -195,7 +195,7 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 		t->failed = err_set(&t->err, ERR_NOMEM, "a changed row could not be read");
 }
 
-/* WRITE_SET_READS: none. */
+/* The lock that an item leaves after its request has failed; WRITE_SET_READS: none. */
 static enum write_set_kind lock_after_failure(enum write_set_kind kind, bool removes_parents,
 					      bool by_table)
 {

@@ -102,7 +102,8 @@ static inline uint64_t write_set_keys_of(uint64_t table)
 	return table + 1;
 }
 
-/* The same for one row of a table with secondary unique keys. Removing one of them locks it. */
+/* The name that stands for all unique key values of one row, in a table with secondary unique keys.
+ * A write that removes one of these values locks this name. */
 static inline uint64_t write_set_keys_of_row(uint64_t row)
 {
 	return row + 2;

@@ -16,7 +16,7 @@ struct cell {
 	sqlite3_value *owned[SIDES];
 	bool is_key, is_assigned;
 	bool is_default;		    /* of a new column, and not written by the client */
-	const struct table_change *changed; /* last by this */
+	const struct table_change *changed; /* the last schema change applied to this cell */
 };
 
 struct conversion {
@@ -111,7 +111,7 @@ static int evaluate(struct adapting *a, const struct column_change *c, struct va
 	return code;
 }
 
-/* Another row's key may then have become the same. */
+/* Whether the conversion has lost precision, so that two rows may now have the same key. */
 static bool is_rounded(const struct column_change *c, struct value from, struct value to)
 {
 	if (from.type == VALUE_REAL)
@@ -154,7 +154,8 @@ static int change_cell(struct adapting *a, struct cell *x, const struct column_c
 	else if (c->query.n)
 		code = convert(a, x, c, e);
 	else if (c->to_format != FORMAT_UNKNOWN || slice_eq(c->from, c->to))
-		x->format = c->to_format; /* SQLite's RENAME COLUMN states none */
+		/* Keeps the format after SQLite's RENAME COLUMN, which gives none. */
+		x->format = c->to_format;
 	if (c->to.n)
 		x->name = c->to;
 	else
@@ -328,7 +329,8 @@ int adapt_changes(struct targets *all, struct slice *changes, struct buf *memory
 int adapt_queue(struct targets *all, struct rd *queue, struct buf *memory, struct err *e)
 {
 	const struct store *store = all->ns->store;
-	/* A branch needs all of its queue; the leader is sent the rest again. */
+	/* A branch must adapt its whole queue. The leader may stop early, because the replica sends
+	 * the rest again. */
 	size_t bytes_max = store->offline_node ? SIZE_MAX : store->o.entry_bytes_max;
 	struct adapting a;
 	struct buf changes;

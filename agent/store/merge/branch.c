@@ -67,7 +67,7 @@ static void init_store(struct branch *b)
 	b->reading = (struct connection){0};
 }
 
-/* The writer keeps its pages until it commits, so that the other connection cannot see them. */
+/* cache_spill is off so that the reading connection cannot see the writer's uncommitted pages. */
 static int open_connections(struct branch *b, struct err *e)
 {
 	struct namespace *ns = &b->ns;
@@ -112,7 +112,7 @@ static int merge_queue(struct branch *b, struct run *run, struct slice queue, st
 	return code ? code : merge_keep(run, &ordinal, e);
 }
 
-/* The records of all this are not needed. */
+/* Merges the queue into the base state. The records captured meanwhile are discarded. */
 static int build(struct branch *b, struct slice queue, struct err *e)
 {
 	struct namespace *ns = &b->ns;

@@ -155,7 +155,8 @@ static int apply_policy(struct resolver *m, const struct merged_row *r, const st
 				      table, c->name);
 	if (x->is_later)
 		return r->deletes || !columns_stamp(m, r, x->name, e) ? OVERWRITES : e->code;
-	/* Two equal decrements give the same value, so that is listed too. */
+	/* Equal values are listed as a conflict too: they may come from two equal decrements, one
+	 * of which is lost. */
 	if (!r->deletes && is_same(x->current, *x->after))
 		return OVERWRITES;
 	return resolve_refuse(m, "overwritten", e, "%s.%s was written later at the cluster", table,

@@ -16,8 +16,8 @@
 
 #include "agent/store/merge/resolve.h"
 
-/* In the place of a version that is not stored. That of an offline loser is longer than the
- * minimum. */
+/* Stored in place of a version that is too large. If it replaces the offline version of a rejected
+ * transaction, that JSON was longer than CONFLICTS_JSON_BYTES_MIN. */
 #define CONFLICTS_TOO_LARGE "\"too large to show\""
 #define CONFLICTS_JSON_BYTES_MIN 4096
 

@@ -33,8 +33,9 @@ struct follower {
 	const struct target_link *link; /* NULL: it is the corrected row's own key */
 	struct target *s;
 	uint32_t column;
-	struct value *old;	  /* by column; NULL: any */
-	bool begun;		  /* before that, the old values mean another row */
+	struct value *old; /* by column; NULL: any */
+	/* A change has written the old values; before that, they refer to another row. */
+	bool begun;
 	bool in_before, in_after; /* of the current change */
 };
 
@@ -112,7 +113,8 @@ static bool names_column(const struct correction *c, const struct target *s, str
 	       is_in_lines(c, line);
 }
 
-/* After take(): lets the next one leave out the dropped columns that corrections name. */
+/* Call it after take(). Marks the dropped columns that corrections name, so that the next
+ * target_take() omits their values. */
 static void omit_dropped(struct corrections *all, struct target *s, const struct row_change *change,
 			 uint64_t line)
 {
@@ -190,7 +192,8 @@ static int find_rows(struct resolver *m, struct correction *c, struct err *e)
 	return 0;
 }
 
-/* Triggers do not see the value, so it takes a user who could drop them. */
+/* A corrected value bypasses the table's triggers, so it needs the TRIGGER privilege if the table
+ * has any. */
 static int check_triggers(struct resolver *m, const struct target *s, struct err *e)
 {
 	const struct store_request *r = m->run->r;
@@ -337,7 +340,8 @@ static int follow_link(struct resolver *m, const struct follower *parent,
 	return follow_links(m, f, e);
 }
 
-/* Whether the foreign key has the column, and tells the parent's rows from all others. */
+/* Whether the correction propagates to child rows through this foreign key: the key must include
+ * the corrected column, and distinguish the corrected parent rows from all others. */
 static bool passes_on(const struct follower *parent, const struct target_link *down)
 {
 	for (uint32_t i = 0; i < parent->s->columns_n; i++) {
@@ -471,7 +475,7 @@ int corrections_take(struct resolver *m, struct target *s, const struct row_chan
 			s->after[f->column] = f->of->value;
 	}
 	for (const struct correction *c = all->each; c < all->each + all->n; c++) {
-		/* The row had no value there, since the column has become the key later. */
+		/* The old row has no key value if the column became the key only later. */
 		if (c->applies && is_key(c) && change->operation != ROW_INSERT &&
 		    s->before[c->column].type == VALUE_NULL)
 			s->before[c->column] = c->value;

@@ -79,7 +79,8 @@ int merge_keep(struct run *run, uint32_t *ordinal, struct err *e)
 
 enum earlier { NOT_EXECUTED, EXECUTED, CANCELLED, SUPERSEDED, FORGOTTEN };
 
-/* The transaction may have reached the cluster on another way, under its client and sequence. */
+/* Looks up by client and sequence whether the transaction has already reached the cluster by
+ * another route. */
 static enum earlier earlier_try(struct namespace *ns, const struct queued *t,
 				struct slice *ret_answer)
 {
@@ -178,7 +179,8 @@ static int list_conflict(struct merging *g, struct capture_mark mark, struct err
 	if (!has_whole_entry(g))
 		return (code = taint_record(m, id, e)) ? code : capture_check(&ns->capture, e);
 
-	/* Without taints, those that depend on it still find rows that they do not expect. */
+	/* If the taints do not fit into the entry, they are dropped. Dependent transactions are
+	 * then still detected, because they find unexpected rows. */
 	mark = capture_mark(&ns->capture);
 	if ((code = namespace_run(ns, SQL_PROBE, e)))
 		return code;
@@ -198,7 +200,8 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 	struct slice answer = slice_str("");
 	enum earlier earlier = earlier_try(ns, t, &answer);
 
-	/* A restore in place, as of main, keeps the sequences of requests that it has undone. */
+	/* A restore in place (of main, for example) keeps the sequence numbers of the requests that
+	 * it has undone, so such a number does not prove that the write is there. */
 	if (earlier == EXECUTED && t->base_us < m->restored_us)
 		earlier = SUPERSEDED;
 	m->t = t;
@@ -225,7 +228,9 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 		return code;
 	code = list_conflict(g, mark, e);
 	g->listed += !code;
-	if (earlier == EXECUTED) /* an error would tell its client that it was not */
+	/* Keep the cluster's response: an error would tell the client that its write was not
+	 * executed. */
+	if (earlier == EXECUTED)
 		g->open = (struct sender){sender.client, sender.sequence, answer, 0};
 	return code;
 }

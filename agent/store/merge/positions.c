@@ -85,7 +85,7 @@ static uint64_t transactions_max(const struct store *store)
 	return store->offline_node ? UINT64_MAX : fit < ROW_SUMS_MAX ? fit : ROW_SUMS_MAX;
 }
 
-/* It is the one whose transactions end at the position, or else a new one. */
+/* Sets p->writer to the writer whose transactions end at the position, or else to a new one. */
 static int find_writer(struct position *p, struct namespace *ns, uint64_t summed, struct err *e)
 {
 	const struct value params[] = {value_int((int64_t)p->queue), value_int((int64_t)p->number),
@@ -136,7 +136,8 @@ int position_admit(const struct position *p, struct resolver *m, struct err *e)
 		return resolve_refuse(m, "unknown", e,
 				      "a write with its number was merged earlier, probably from "
 				      "another copy of the replica; check the data");
-	/* No backup has the clients' sequences. */
+	/* Backups lack the clients' sequence numbers, so after a restore it is not known whether a
+	 * forwarded write is in the data. */
 	if (t->base_us < p->restored_us &&
 	    (t->flags & QUEUED_FORWARDED || (p->unknown_us && !is_made_after(p, t, p->unknown_us))))
 		return resolve_refuse(m, "unknown", e,

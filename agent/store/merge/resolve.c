@@ -157,7 +157,8 @@ int resolver_begin(struct resolver *m, struct err *e)
 			   ? sequences_before(&ns->sequences, m->run->c, &STATEMENT_TABLES_ALL, e)
 			   : 0;
 
-	/* Also if the insert conflicts: its key may be on a receipt, and is never given again. */
+	/* Skip the keys that the replica has generated, even if the insert conflicts: a client may
+	 * have stored such a key, so it must never be reused. */
 	for (struct target *s = m->targets.first; s && !code; s = s->next) {
 		if (s->generated_key && schema_autoincrements(&ns->schema, s->name))
 			code = numbering_skip(m->run, s->name, keys_counter(s->generated_key, 0),
@@ -220,8 +221,8 @@ static void note_links(struct resolver *m, struct target *s, enum row_operation 
 	}
 }
 
-/* A parent that has only the key of the one that the replica saw would pass the check at the end.
- */
+/* Conflicts if the parent row that the replica saw was deleted. Another row may have reused its
+ * key, and would pass the foreign key check at the end. */
 static int check_parent_is_same(struct resolver *m, const struct target *s,
 				const struct target_link *l, struct err *e)
 {
@@ -273,7 +274,8 @@ static int check_links(struct resolver *m, struct err *e)
 
 /* --- changes --- */
 
-/* For this queue, the INTEGER PRIMARY KEY means its new row from now on. */
+/* If the inserted row reuses a deleted row's INTEGER PRIMARY KEY, records that for this queue the
+ * key means the new row from now on. */
 static int adopt_key(struct resolver *m, const struct merged_row *r, struct err *e)
 {
 	int code = was_deleted(m, r->s, r->key, e);

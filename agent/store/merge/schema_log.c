@@ -14,7 +14,8 @@ static int no_memory(struct err *e)
 
 /* --- writing --- */
 
-/* A queued row that lacks a column gets its default anyway. */
+/* Whether the change must be logged. Merely adding a column need not be: a queued row that lacks it
+ * gets the default anyway. */
 static bool matters(struct table_change change)
 {
 	struct column_change c;

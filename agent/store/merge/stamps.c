@@ -134,7 +134,8 @@ static int stamp_row(struct stamping *s, const struct record *r, bool aliased, s
 	return code;
 }
 
-/* Versions for each row could take a large write beyond its limit. */
+/* For a large write, records one version per updated column for all rows together. Versions for
+ * each row could take the write beyond its size limit. */
 static int stamp_bulk(struct stamping *s, const struct record *r, struct err *e)
 {
 	struct record_value v;

@@ -13,7 +13,7 @@
 #define SCHEMA_LOG "`" MERGE_SCHEMA_LOG "`"
 #define POLICIES "`" MERGE_POLICIES "`"
 
-/* The first is all that a write at the cluster needs. */
+/* A write at the cluster needs only the first table, the versions. */
 static const struct table {
 	const char *name;
 	const char *statements[2];
@@ -40,14 +40,14 @@ static const struct table {
 /* With ?2 NULL, of all users. */
 #define OWN_CONFLICTS " FROM " CONFLICTS " WHERE id BETWEEN ?1 AND ?3 AND user = ifnull(?2, user)"
 
-/* The HLC ?1, unless a restore has set it back. */
+/* The HLC ?1, or max(at) + 1 if a restore has set the HLC back, so that `at` never decreases. */
 #define NOT_EARLIER "iif(max(at) > ?1, max(at) + 1, ?1)"
 /* The tables that have versions, with one search for each. */
 #define VERSIONED                                                 \
 	"WITH versioned(name) AS (SELECT min(tbl) FROM " VERSIONS \
 	" UNION ALL SELECT (SELECT min(tbl) FROM " VERSIONS       \
 	" WHERE tbl > name) FROM versioned WHERE name NOT NULL)"
-/* The name ?2, which a statement may have in another case. */
+/* The table name ?2 as the versions spell it; a statement may have used another case. */
 #define AS_IN_VERSIONS \
 	"ifnull((" VERSIONED " SELECT name FROM versioned WHERE name = ?2 COLLATE NOCASE), ?2)"
 
@@ -98,7 +98,7 @@ static const char *const texts[MERGE_SQL_N] = {
 		"SELECT seq + 1 FROM sqlite_sequence WHERE name = '" MERGE_CONFLICTS "'",
 	[MERGE_CONFLICTS_DELETE] = "DELETE" OWN_CONFLICTS,
 	[MERGE_CONFLICTS_COUNT] = "SELECT count(DISTINCT id)" OWN_CONFLICTS,
-	/* The third value follows SQLite's rules of affinity. */
+	/* The third column is target_column.countable, by SQLite's affinity rules. */
 	[MERGE_COLUMNS_GET] =
 		"SELECT name, pk, NOT pk AND (type LIKE '%INT%' OR NOT (type = '' OR type LIKE "
 		"'%CHAR%' OR type LIKE '%CLOB%' OR type LIKE '%TEXT%' OR type LIKE '%BLOB%' OR "

@@ -86,13 +86,14 @@ static struct damage damage_of(enum damage_kind kind, const struct err *e)
 	struct damage d = {.kind = kind};
 	size_t n = strlen(e->text);
 
-	/* An error has its context first, and the cause last. */
+	/* If the message is too long, keep its end: the context comes first, the cause last. */
 	snprintf(d.text, sizeof d.text, "%s",
 		 e->text + (n < sizeof d.text ? 0 : n - sizeof d.text + 1));
 	return d;
 }
 
-/* The layer has reported a page itself, unless its file has been replaced since. */
+/* Whether the error names a damaged page. The VFS layer (layer.h) has already reported such a page,
+ * unless its file has been replaced since. */
 static bool is_about_page(const struct err *e)
 {
 	return e->detail.reason == REASON_DAMAGED && e->detail.id != 0;
@@ -224,7 +225,7 @@ bool damage_stop(struct namespace *ns, enum damage_kind kind, const struct err *
 	if (d.kind > ns->copy.damage.kind)
 		set_damage(ns, &d);
 	ns->copy.stopped = true;
-	if (ns->dirty_from > d.entry) /* this keeps readers out, and the log */
+	if (ns->dirty_from > d.entry) /* blocks readers, and retains the log from here on */
 		ns->dirty_from = d.entry;
 	pthread_mutex_unlock(&s->lock);
 	namespace_hooks.stop_worker(ns);

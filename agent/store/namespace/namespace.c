@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OFFLOAD_COURTEOUS_MS 1 /* such writes are known to take long */
+#define OFFLOAD_COURTEOUS_MS 1 /* offloaded writes are slow: lower their priority at once */
 /* A generous estimate of what a checkpoint copies while it holds the writer. */
 #define GATE_COPIES_BYTES (32u << 20)
 
@@ -805,7 +805,7 @@ void namespace_lose_live(struct namespace *ns)
 	if (!ns->transactions.live)
 		return;
 	atomic_fetch_add(&ns->store->transactions_parked, 1);
-	if (!ns->since_us) /* store_flush() has spared it */
+	if (!ns->since_us) /* store_flush() has skipped the namespace (is_spared()) */
 		ns->since_us = clock_mono_us();
 	ns->transactions.live = NULL;
 }

@@ -14,7 +14,7 @@
 #define STORE_PATH_MAX 4096
 #define OPEN_MAX 1024 /* connections kept open; more only if none can be closed */
 
-#define DEFINED_SLOTS 256 /* namespaces share them, which only costs their readers some work */
+#define DEFINED_SLOTS 256 /* indexed by namespace id; a collision only costs readers some work */
 
 struct speculative {
 	struct namespace *ns;
@@ -66,7 +66,8 @@ struct store {
 	atomic_bool per_user[DEFINED_SLOTS]; /* store_may_have_per_user() */
 	/* Held during a checkpoint round, and while the store moves to another directory. */
 	pthread_mutex_t checkpointing;
-	/* Held while the state of the copies is written to group.db; taken after that. */
+	/* Held while the state of the copies is written to group.db; taken after
+	 * `checkpointing`. */
 	pthread_mutex_t saving;
 	/* Guards the open snapshots and what they hold; taken before `lock`. */
 	pthread_mutex_t pinning;

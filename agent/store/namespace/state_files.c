@@ -45,7 +45,8 @@ static int finish_replacing(struct store *s, uint64_t id, struct err *e)
 	return code ? code : s->disk->rename(s->disk->ctx, file, path, e);
 }
 
-/* The WAL goes first, like there. What cannot be kept is deleted or overwritten afterwards. */
+/* Moves the old file to `dir`, the WAL first as in finish_replacing(). Errors are ignored: whatever
+ * stays behind is deleted or overwritten afterwards. */
 static void keep_old(struct store *s, uint64_t id, const char *dir)
 {
 	static const char *const endings[] = {"-wal", ""};

@@ -20,7 +20,7 @@
 #define SPACE_WAITS 20
 #define SYNC_BYTES (2u << 20) /* syncing more at once would delay the log's syncs */
 #define CACHE_KIB (32u << 10)
-#define OFFER_AFTER_US 50000 /* a round of catching up that is so short leaves little */
+#define OFFER_AFTER_US 50000 /* offer the copy after a catch-up round shorter than this */
 #define OFFER_US 100000
 #define STOP_OPS 1000
 #define COPIED_PERCENT 90
@@ -52,7 +52,7 @@ static void remove_copy(const struct copy *c)
 	disk->unlink(disk->ctx, c->path, &ignored);
 }
 
-/* SQLite's manual does not promise it. */
+/* Checks that VACUUM INTO preserves rowids, which SQLite's manual does not promise. */
 static int check_rowids_stay(const struct copy *c, struct err *e)
 {
 	struct connection_options o = {.path = ":memory:",
@@ -314,7 +314,7 @@ static int hand_over(struct copy *c, struct err *e)
 	return code ? code : worker_stopped(e);
 }
 
-/* A copy's pages are not quite full, which the estimate leaves out. */
+/* Adds an eighth to the estimate, because the copy's pages are not quite full. */
 int compact_check_space(struct worker *w, uint64_t used_bytes, struct err *e)
 {
 	const struct disk_budget *b = w->ns->store->o.budget;
@@ -326,7 +326,7 @@ int compact_check_space(struct worker *w, uint64_t used_bytes, struct err *e)
 	uint64_t bytes = used_bytes + used_bytes / 8 + spare_bytes;
 	unsigned long long need_mib = (bytes >> 20) + 1, free_mib;
 
-	/* The node may be about to return the log and the WAL of the DELETEs before this. */
+	/* Wait a little: the node may be about to free the log and WAL of preceding DELETEs. */
 	for (unsigned waits = b && b->scarce ? SPACE_WAITS : 0;; waits--) {
 		free_mib = disk_space(w->ns->store->disk, dir) >> 20;
 		if (free_mib >= need_mib || waits == 0)

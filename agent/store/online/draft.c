@@ -30,7 +30,8 @@ static int run_text(struct connection *c, struct slice text, struct err *e)
 	return define_settings_end(c, &settings, code, e);
 }
 
-/* Returns 1 if the index is left out of the temporary database. A check might need it there. */
+/* Returns 1 if the index is simple, and so is left out of the temporary database. Never if the
+ * script has checks, which might need the index there. */
 static int read_key(struct draft *d, const char *index, struct err *e)
 {
 	index_key_done(&d->key);

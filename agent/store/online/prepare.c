@@ -141,7 +141,7 @@ int prepare_draft(struct worker *w, struct err *e)
 	const struct draft_watch watch = {.stop = should_stop, .ctx = w};
 	int code = build(w, e);
 
-	if (!code) /* first, so that its pages are used again */
+	if (!code) /* remove old hidden tables first, so that the draft reuses their pages */
 		code = worker_collect(w, e);
 	while (!code && (code = draft_next_tree(&w->change->draft, &watch, e)) == 1)
 		code = worker_repeat(w, store, &w->change->draft, e);

@@ -84,7 +84,8 @@ static void admit_vacuum(struct namespace *ns, struct store_request *r)
 	defer(r, AWAITS_PREPARATION);
 }
 
-/* The statements will run on an empty table, where this check would find nothing. */
+/* Checks the stored rows (schema/gate_rows.h) now, because the statements will run on an emptied
+ * table, where the check would find nothing. */
 static int admit_rows(struct namespace *ns, struct store_request *r)
 {
 	struct sql_cursor cursor;

@@ -116,7 +116,7 @@ static int read_usage(struct worker *w, bool gaps, struct usage *u, struct err *
 
 static int measure(struct worker *w, bool gaps, struct usage *u, struct err *e)
 {
-	int code = worker_begin_turn(w, e); /* then the file has all deletions */
+	int code = worker_begin_turn(w, e); /* makes the writer commit its deletions */
 
 	if (code)
 		return code;

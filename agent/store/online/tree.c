@@ -136,7 +136,8 @@ int tree_reload(struct connection *c, struct err *e)
 	return code;
 }
 
-/* It lasts until the connection reads the schema again, which root_of() does if that is due. */
+/* Creates an imposter table for the B-tree of `name`. It lasts until the connection reloads the
+ * schema; root_of() triggers any pending reload beforehand. */
 static int add_imposter(struct connection *c, const struct tree *t, const char *name, struct err *e)
 {
 	int64_t root = 0;

@@ -159,7 +159,8 @@ static void warn(const struct worker *w, const char *what, const struct err *e)
 			 what, e->text);
 }
 
-/* A new file has the hidden tables without their contents, which is quicker than emptying them. */
+/* Compaction comes first: it leaves out the contents of hidden tables, which is quicker than
+ * emptying them. */
 static void tidy(struct worker *w)
 {
 	struct err e;

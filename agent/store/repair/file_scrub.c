@@ -25,8 +25,8 @@ void file_scrub_end(struct file_scrub *f)
 	page_view_close(&f->view);
 }
 
-/* What cannot be read is left as zeros, which fail the check. false: the cause of that is not the
- * disk. */
+/* Bytes that cannot be read are left as zeros, which fail the checksum. false: the read has failed
+ * for a reason other than a disk fault. */
 static bool read_from_disk(sqlite3_file *file, uint8_t *to, size_t n, int64_t at)
 {
 	prefetch_bypass_cache(true);

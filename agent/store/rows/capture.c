@@ -302,7 +302,8 @@ static bool find_changes(struct capture *k, sqlite3 *db, struct schema_table *t,
 			return false;
 		old = schema_value(&t->columns[i], old);
 		struct value was = value_of_sqlite(old), is = value_of_sqlite(new);
-		/* The default may not be known, and the real may stand for an integer. */
+		/* The old value is uncertain if the row lacks the column and its default is
+		 * unknown, or if the hook may have reported an integer as a real. */
 		bool unknown = (old == k->absent && column->has_default) ||
 			       (was.type == VALUE_REAL && column->mistyped);
 		bool equal = value_eq(&was, &is);

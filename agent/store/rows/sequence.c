@@ -71,7 +71,8 @@ static const char *name_in(sqlite3_stmt *row)
 	return name ? (const char *)name : "";
 }
 
-/* Adds the table's row, and the table to *have, if the row is where it was last seen. */
+/* Looks for the table's sqlite_sequence row at the rowid where it was last seen. If it is there,
+ * adds the row to *r and the table to *have. */
 static int look_up(const struct sequences *q, struct connection *c, uint64_t table,
 		   struct statement_tables *have, struct sequence_rows *r, struct err *e)
 {

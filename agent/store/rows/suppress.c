@@ -7,7 +7,7 @@
 #include "common/log.h"
 #include "common/sql_token.h"
 
-#define SWITCH_COMPILATIONS 8 /* that typically follow the use of a switch */
+#define SWITCH_COMPILATIONS 8 /* typical number of recompilations after using a switch */
 #define PREPARE_COMPILATIONS 16
 
 /* Returns whether it was on. A negative value changes nothing. */
@@ -173,7 +173,8 @@ int suppress_prepare(struct suppression *q, void (*compile)(void *ctx), void *ct
 
 	q->waste = 0;
 	q->ready = false;
-	/* The witness expires if SQLite discards the schema that has the conditions. */
+	/* `witness` is a dummy statement that detects a schema reload: it expires if SQLite
+	 * discards the schema with the conditional triggers. */
 	bool loaded = !(c->schema->triggers && load_triggers(q, &ignored)) &&
 		      !connection_prepare(c, "SELECT 1 FROM main.sqlite_schema LIMIT 1", &witness,
 					  &ignored);

@@ -134,7 +134,8 @@ static int refuse_size(const struct store *s, int64_t bytes, int64_t usable, str
 		       others ? "" : s->o.node_name, (long long)(usable > 0 ? usable / MIB : 0));
 }
 
-/* SQLite may have written pages of an undone request to the WAL. This has a checkpoint visit it. */
+/* SQLite may have written pages of an undone request to the WAL. Marks the WAL as not empty, so
+ * that a checkpoint truncates it. */
 static void note_wal_written(struct namespace *ns)
 {
 	pthread_mutex_lock(&ns->store->lock);

@@ -47,8 +47,8 @@ static void count(struct script *s)
 	tally_append(&s->sum, t);
 }
 
-/* Turns the statement's error into a warning if it has asked for that. With OR FAIL or RAISE(FAIL),
- * SQLite would keep rows whose records must be dropped. */
+/* Turns the statement's error into a warning if my_counted() has listed that error. Not if OR FAIL
+ * or RAISE(FAIL) may have made SQLite keep rows whose records would be dropped. */
 static bool ignore(struct run *run, const struct statement *st, struct capture_mark mark,
 		   const struct err *e)
 {

@@ -294,7 +294,8 @@ static bool inserts_collated(struct foreign *f, const char *table)
 	return false;
 }
 
-/* Call it right after the failure. Ending the deferral would also forget earlier violations. */
+/* Whether to rerun a failed statement with SQLite's checks deferred; call it right after the
+ * failure. Not if there are earlier deferred violations: ending the deferral would forget them. */
 static bool may_be_wrongly_refused(struct foreign *f, int code, const char *inserts)
 {
 	struct run *run = f->run;
@@ -371,7 +372,7 @@ static int by_child(const void *a, const void *b)
 	return (x->child > y->child) - (x->child < y->child);
 }
 
-/* Sorts them, and gives all departures of a child the place of the last one. */
+/* Sorts the departures by child, and keeps only the latest of each. Returns how many remain. */
 static size_t sort_departures(struct buf *b)
 {
 	struct departure *all = (struct departure *)b->data;

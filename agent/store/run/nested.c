@@ -29,7 +29,8 @@ static bool undo(struct namespace *ns, const struct statement *st, const struct 
 		k->unchecked = unchecked;
 		buf_cut(&k->unchecked, mark->unchecked_len);
 	}
-	/* The handler relies on a duplicate that is not known by its row. */
+	/* A handler may act on the duplicate-key error, but the conflicting row is not known. So
+	 * protect all keys of the table against removal. */
 	if (k->write_set && k->write_set->step &&
 	    (result == SQLITE_CONSTRAINT_UNIQUE || result == SQLITE_CONSTRAINT_PRIMARYKEY))
 		write_set_table(k->write_set, WRITE_SET_KEEPS_KEYS, st->changes.tables[0]);
@@ -67,7 +68,7 @@ int nested_run(void *namespace, struct statement *st, struct nested_write *ret, 
 	ret->changed =
 		tally_changes(&k->tally, st->is_insert, c->request ? c->request->sql->flags : 0);
 	ret->first_id = k->tally.first_id;
-	if (k->mode == CAPTURE_NAMES) { /* which counts no rows */
+	if (k->mode == CAPTURE_NAMES) { /* in this mode the capture does not count rows */
 		ret->changed = sqlite3_changes64(c->db);
 		ret->first_id = sqlite3_last_insert_rowid(c->db);
 	}

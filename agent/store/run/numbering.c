@@ -163,7 +163,7 @@ static int64_t last_taken(const struct run *run, const struct statement *st)
 	return left_out ? behind(counter_before(run, st), rows) : 0;
 }
 
-/* For a statement whose rows ask the table for their ids. */
+/* Skips the numbers that InnoDB would have used up, for a statement with generated ids. */
 static int skip_taken(struct run *run, const struct statement *st, int code, struct err *e)
 {
 	struct numbering *n = &run->ns->numbering;

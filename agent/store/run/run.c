@@ -37,7 +37,8 @@
 #define ROWS_AFTER_FAILURE 10000
 /* number of statements between clock checks, since SQLite checks no clock in short ones */
 #define LOOK_EVERY 64
-#define PREFETCH_STATEMENTS 8 /* a request that has come further is not repeated for a read */
+/* A request past this many statements waits for the disk instead of being postponed. */
+#define PREFETCH_STATEMENTS 8
 
 int run_write_ready(struct run *run, struct err *e)
 {
@@ -262,7 +263,8 @@ static int write_once(struct run *run, struct statement *st, struct err *e)
 		sqlite3_set_last_insert_rowid(run->c->db, 0);
 	conform_init(&conform);
 	k->conform =
-		flags & SQL_COUNT_CHANGED ? NULL : &conform; /* the planner has converted those */
+		/* The planner has already converted its own values. */
+		flags & SQL_COUNT_CHANGED ? NULL : &conform;
 	k->mode = CAPTURE_ROWS;
 	k->rows_until_stop = ROWS_AFTER_FAILURE;
 	false_ties_begin();
@@ -490,7 +492,7 @@ static int run_statement(struct run *run, struct statement *st, const struct sql
 	int code = run_prepared(run, st, q, e);
 	if (!code && meter_ended(run->c))
 		return connection_error(run->c, e);
-	if (!code) /* for the next one, with its compilation */
+	if (!code) /* the next statement's time limit includes its compilation */
 		connection_start_clock(run->c);
 	return code;
 }

@@ -38,19 +38,20 @@ struct run {
 	bool modifies;	      /* … for a change of its own, and not only for a probe */
 	bool block, implicit; /* between BEGIN and COMMIT; opened by a SAVEPOINT */
 	uint32_t statements;  /* so far */
-	bool schema_changed;  /* … by this request; clear_cache: since the last statement */
+	bool schema_changed;  /* this request has changed the schema */
 	bool defines;	      /* it changes definitions, or commits such a change */
-	bool clear_cache;
+	bool clear_cache;     /* the schema has changed since the last statement */
 	bool raised_counters; /* transaction/ranges.h */
-	bool reads_rows;      /* an online change does, in a way that its script does not show */
-	bool deferred;	      /* PRAGMA defer_foreign_keys */
-	bool step;	      /* of a transaction over several requests (transact.h) */
-	bool each_row;	      /* the statement belongs to a script: each_row.h */
-	bool needs_all;	      /* transaction/partial.h */
-	bool refused;	      /* a write has failed with ERR_SQL, and its locks stay (claims.h) */
-	bool files;	      /* it has file operations, whose reads are not in its write set */
-	bool merges;	      /* it is a request of merge/merge.h, */
-	struct buf merged;    /* … and has ended these transactions before its last one */
+	/* An online change reads rows in a way that its script does not show. */
+	bool reads_rows;
+	bool deferred;	   /* PRAGMA defer_foreign_keys */
+	bool step;	   /* of a transaction over several requests (transact.h) */
+	bool each_row;	   /* the statement belongs to a script: each_row.h */
+	bool needs_all;	   /* transaction/partial.h */
+	bool refused;	   /* a write has failed with ERR_SQL, and its locks stay (claims.h) */
+	bool files;	   /* it has file operations, whose reads are not in its write set */
+	bool merges;	   /* it is a request of merge/merge.h, */
+	struct buf merged; /* … and has ended these transactions before its last one */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
 	struct capture_mark
 		cut; /* the records after ROLLBACK TO in a step; len 0: there was none */

@@ -179,7 +179,8 @@ static int reword(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
-/* The last name of an ALTER TABLE. check_names() does not count hidden tables. */
+/* Rejects the prefixes of hidden and merge tables in the last name of an ALTER TABLE, because
+ * check_names() does not count hidden tables. */
 static int check_new_name(struct slice sql, struct err *e)
 {
 	struct token last = {0};
@@ -230,7 +231,8 @@ static int before_drop(struct run *run, const struct statement *st, struct err *
 	if (code || !st->drop || !st->object || !run->ns->schema.references ||
 	    run->r->sql->flags & (SQL_NO_FOREIGN_KEYS | SQL_DEFINE))
 		return code;
-	/* SQLite deletes the rows first, but would leave those children behind. */
+	/* DROP TABLE deletes the rows first, but SQLite would miss the children that match only by
+	 * MySQL's collation (references.h). */
 	code = references_have_overlooked(&run->ns->schema, st->object, e);
 	return code == 1
 		       ? err_because(

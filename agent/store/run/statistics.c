@@ -15,12 +15,12 @@
 
 #define NAME_BYTES 1024
 #define ROWS_BYTES_MAX (1u << 20)
-#define TABLES_MAX 65536	 /* that are counted; then all counts begin again */
+#define TABLES_MAX 65536	 /* tables counted; beyond that, all counts are reset */
 #define STEP_PAUSE_TIMES 20	 /* the pause after a step, as a multiple of its duration */
 #define SWEEP_PAUSE_TIMES 100	 /* the same after the last step */
 #define SWEEP_PAUSE_US 2000000u	 /* at least */
 #define PAUSE_MAX_US 10000000u	 /* also after a request that was never run */
-#define ROWS_FACTOR 1.25	 /* by which a table's rows must differ to be written */
+#define ROWS_FACTOR 1.25	 /* a row count is rewritten if it differs by this factor */
 #define ROWS_PER_VALUE_FACTOR 2. /* the same for the other figures */
 
 struct table_changes {
@@ -326,7 +326,7 @@ static int sweep(struct gathering *g, struct err *e)
 	struct statistics *s = g->s;
 	bool existed = g->exists;
 
-	/* A schema version that rises would make a long write begin again. */
+	/* New statistics raise the schema version, which would restart an offloaded write. */
 	if (g->run->ns->transactions.offload_n) {
 		atomic_store(&s->wanted, true);
 		return 0;
@@ -337,7 +337,9 @@ static int sweep(struct gathering *g, struct err *e)
 	}
 	g->stale_only = true;
 	int code = gather_all(g, &s->next, e);
-	if (g->exists && !existed) /* now the small tables before this one need figures, too */
+	/* sqlite_stat1 was just created: start over, since the small tables that were skipped now
+	 * need figures too. */
+	if (g->exists && !existed)
 		s->next = 1;
 	atomic_store(&s->wanted, is_wanted(s));
 	return code;

@@ -181,8 +181,9 @@ static bool is_same(struct value a, struct value b)
 	return value_eq(&a, &b);
 }
 
-/* Unless it is my_type.corrected, a DECIMAL also holds SQLite's reading of a literal, which can be
- * next to the nearest real. That must stay, or the literal would no longer find the row. */
+/* Whether `v` is how SQLite parses the literal of `nearest`, which can be off by one in the last
+ * bit. A DECIMAL column keeps such a value (unless my_type.corrected), or the same literal would no
+ * longer find the row. */
 static bool is_as_read(struct connection *c, const struct my_type *type, struct value v,
 		       struct value nearest)
 {
@@ -224,7 +225,8 @@ int conform_note(struct conform *c, struct schema *s, struct schema_table *t, in
 		if (op == SQLITE_INSERT && i + 1 == t->types->table.columns_n &&
 		    sqlite3_preupdate_new(db, (int)i, &new) == SQLITE_OK && absent_is(new))
 			any = t->types->converts[i] = true;
-		/* It takes any string, and a column that SQLite has added appears as one. */
+		/* LONGTEXT accepts any string; a column added in SQLite's dialect has this type
+		 * too. */
 		if (type->base == MY_LONGTEXT)
 			continue;
 		if (sqlite3_preupdate_new(db, (int)i, &new) != SQLITE_OK ||

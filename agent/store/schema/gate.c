@@ -10,8 +10,8 @@
 
 #include <stdlib.h>
 
-/* A library that is newer than the dialect's tables may have accepted anything. The planner writes
- * only what the oldest version has. */
+/* If this SQLite is newer than any that dialect.h knows, a definition may use unknown features, so
+ * it requires this version. The planner's are exempt: it uses only what the oldest version has. */
 static int admit_unknown(const struct sqlite_gate *gate, const struct store_request *r,
 			 struct slice sql, struct err *e)
 {

@@ -54,7 +54,7 @@ enum listing_change listing_change_of(struct slice sql)
 {
 	struct token verb = token_peek(sql, 0);
 
-	/* INSERT and DELETE accompany them, to set the counters in sqlite_sequence. */
+	/* INSERT and DELETE accompany CREATE and DROP, to set the counters in sqlite_sequence. */
 	if (token_is_word(verb, "CREATE") || token_is_word(verb, "INSERT"))
 		return LISTING_ADDED;
 	return token_is_word(verb, "DROP") || token_is_word(verb, "DELETE") ? LISTING_REMOVED

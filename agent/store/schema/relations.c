@@ -152,8 +152,8 @@ static bool on_unique(struct loading *l, sqlite3_stmt *row)
 	return add_part(key, relations_column(&l->def, text_at(row, 1)), text_at(row, 1));
 }
 
-/* Gives the key the names of the parent's collated index. If that has an expression, the names
- * cannot be computed here. */
+/* Makes the key's lock names match those of the parent's collated index. If that index has an
+ * expression, they cannot be computed here, and the key is marked incomplete. */
 static bool add_weights(struct loading *l, struct relation_key *key, int place, const char *parent,
 			const char *column)
 {

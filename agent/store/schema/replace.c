@@ -110,7 +110,7 @@ static int put_old_generated(struct connection *c, const char *table, struct buf
 	return code;
 }
 
-/* Creates the table in an empty database, and only if the text is what that stores. */
+/* Creates the table in an empty scratch database. Fails unless SQLite stores exactly this text. */
 static int create_apart(struct connection *apart, const char *sql, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
@@ -197,7 +197,8 @@ static void append_default(sqlite3_str *sql, const char *table, const struct col
 	sqlite3_str_appendf(sql, " \"%w\" IS (%s)", old->name, old->fallback);
 }
 
-/* The rows will lack a new column. SQLite accepts it in ADD COLUMN if they can show its default. */
+/* The existing rows will lack the new column. Checks that SQLite can supply its default for them,
+ * by trying ADD COLUMN on a scratch table with one row. */
 static int check_added(struct connection *apart, const struct column *new, struct err *e)
 {
 	return own_sql_run(
@@ -207,8 +208,8 @@ static int check_added(struct connection *apart, const struct column *new, struc
 		new->required ? "NOT NULL" : "", new->fallback);
 }
 
-/* Rows from before an ADD COLUMN lack the column and show its default. Before that changes,
- * r->first writes all rows that show it in full. */
+/* Rows from before an ADD COLUMN lack the column and read as its default. If the default changes,
+ * r->first is a statement that first stores the old default in those rows. */
 static int compare_columns(struct connection *c, struct connection *apart, bool same_defaults,
 			   struct replacement *r, struct err *e)
 {
@@ -316,7 +317,7 @@ int replace_table(struct connection *c, struct slice text, bool same_defaults,
 	if (!code)
 		code = compare_columns(c, &apart, same_defaults, r, e);
 	connection_close(&apart);
-	/* What fails there says nothing about this node's disk. */
+	/* A failure in the scratch database says nothing about this node's disk. */
 	if (code == ERR_CORRUPT || code == ERR_IO)
 		code = e->code = ERR_SQL;
 	if (!code && !(r->sql = sqlite3_mprintf("%.*s", (int)text.n, (const char *)text.p)))

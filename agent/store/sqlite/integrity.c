@@ -23,7 +23,7 @@ int integrity_check_table(struct connection *c, const char *database, const char
 					   (const char *)what.p);
 	}
 	sqlite3_finalize(stmt);
-	if (layer_damaged_pages() != pages_before) /* SQLite has made a finding of the error */
+	if (layer_damaged_pages() != pages_before) /* the check has met a damaged page */
 		return layer_error(e);
 	sqlite3_file_control(c->db, database, SQLITE_FCNTL_FILE_POINTER, &file);
 	if (code == ERR_CORRUPT && file)

@@ -88,7 +88,8 @@ static int evaluate(struct interpreter *in, struct interpreter_step *s, sqlite3_
 	struct connection *c = in->c;
 	int code = prepare(c, &s->expression, "SELECT ", &a->condition);
 
-	/* In the statement's text, the name of a table may have been that of a WITH query. */
+	/* Check privileges again: a name that meant a WITH query in the calling statement may mean
+	 * a real table here. */
 	if (!code && !a->program->trigger && c->request && c->request->sql->denied)
 		code = needs_check(s->expression.st, c->request->sql->denied, &a->condition);
 	if (code)

@@ -34,14 +34,14 @@ struct layer_file {
 	bool is_copy; /* LAYER_URI_CHECKSUMS */
 	bool has_wal;
 	struct checksum_file format;
-	uint32_t stamps;  /* counts them from a random number; 0: there was none */
+	uint32_t stamps;  /* counts checksummed writes, from a random start; 0: none yet */
 	uint8_t salts[8]; /* of the last frame that was written to its WAL */
-	uint8_t *page;	  /* for reads of a part; NULL: there was none */
+	uint8_t *page;	  /* buffer for reads of a part of a page; NULL: not allocated yet */
 	/* Of a WAL: */
 	struct write_gather gather;
 	struct unsummed unsummed;
-	sqlite3_int64 next_page_at; /* follows the last frame header that was written, */
-	uint32_t next_page;	    /* and has this number */
+	sqlite3_int64 next_page_at; /* offset of the page after the last frame header written */
+	uint32_t next_page;	    /* that page's number */
 	alignas(8) unsigned char below[];
 };
 
@@ -212,7 +212,8 @@ static int on_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at)
 	return rc;
 }
 
-/* SQLite does not use the reserved bytes, and the page belongs to this connection. */
+/* Writes the checksum into the caller's page, although it is const. That is safe: SQLite does not
+ * use the reserved bytes, and the page belongs to this connection. */
 static void stamp(struct layer_file *db, uint32_t number, const void *page)
 {
 	if (!db->stamps)
@@ -260,7 +261,8 @@ static int write_wal(struct layer_file *f, const void *from, int n, sqlite3_int6
 		f->next_page_at = at + n;
 		f->next_page = frames_big32(from);
 	} else if (at > 0 && f->database->checksums == CHECKSUMS_ON) {
-		/* Without a header, it replaces a frame of the same transaction. */
+		/* A page that follows no frame header overwrites a frame of the same
+		 * transaction. */
 		uint32_t frame = place_of(f, n, at);
 		uint32_t number = !frame		  ? 0
 				  : at == f->next_page_at ? f->next_page

@@ -2,8 +2,8 @@
 
 #define COMPILE_STEPS 512	/* for each allocation during compilation */
 #define LARGE_BYTES 8192	/* from here on, a value's size counts as work */
-#define BRIEF_MS 1		/* a statement that has no more time than this */
-#define BRIEF_BYTES (128 << 10) /* has none for a larger value */
+#define BRIEF_MS 1		/* a statement with this time limit is stopped */
+#define BRIEF_BYTES (128 << 10) /* as soon as it allocates a value larger than this */
 #define ENDED_LENGTH_BYTES 4096
 
 static sqlite3_mem_methods system_methods;

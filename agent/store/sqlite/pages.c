@@ -82,7 +82,8 @@ static uint8_t *map_block(void)
 
 	if (around == MAP_FAILED)
 		return NULL;
-	/* The upper of two that fit, so that it joins the block before: mappings grow downwards. */
+	/* If two aligned blocks fit, take the upper one. Mappings grow downwards, so it adjoins the
+	 * previous block. */
 	size_t before = BLOCK_BYTES - (uintptr_t)around % BLOCK_BYTES;
 	munmap(around, before);
 	if (before < BLOCK_BYTES)
@@ -91,7 +92,7 @@ static uint8_t *map_block(void)
 	return around + before;
 }
 
-/* A cache that is as large as some blocks already, and may grow by another, gets one. */
+/* Adds a block if the cache already has two blocks' worth of pages, and may grow by another. */
 static bool add_block(struct cache *c)
 {
 	uint32_t n = (uint32_t)((BLOCK_BYTES - LINE_BYTES) / whole_bytes(c));
@@ -218,7 +219,8 @@ static void grow_temporary(struct cache *c)
 		c->max += TEMPORARY_STEP_PAGES;
 }
 
-/* Without `must`, it is better that SQLite first writes out a dirty page, which unpins it. */
+/* Without `must`, fails if 90% of the cache is pinned, so that SQLite first writes out a dirty
+ * page, which unpins it. */
 static struct cache_page *add(struct cache *c, uint32_t key, bool must)
 {
 	if (c->temporary)

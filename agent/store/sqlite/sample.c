@@ -11,13 +11,13 @@
 #include <xxhash.h>
 
 #define STRATA 32
-#define STRATUM_ROWS 64 /* that are counted; the rest of a stratum is taken to be as dense */
+#define STRATUM_ROWS 64 /* rows counted in each stratum; the rest is extrapolated */
 #define SAMPLES 64
 #define SAMPLES_LATE 8
-#define GROUP_ROWS 512	       /* that are counted for a sample */
-#define LARGE_GROUP_ROWS 32768 /* the same for LARGE_GROUPS of those that have more */
+#define GROUP_ROWS 512	       /* limit when counting the rows that share a sampled value */
+#define LARGE_GROUP_ROWS 32768 /* a higher limit, for up to LARGE_GROUPS values */
 #define LARGE_GROUPS 3
-#define UNNUMBERED_ROWS 262144 /* that are counted of a table without rowids */
+#define UNNUMBERED_ROWS 262144 /* limit when counting a table without rowids */
 #define UNNUMBERED_SPAN 4096   /* its samples come from this many leading rows */
 #define PARTS_MAX 16
 #define VALUES_MIN 8
@@ -116,7 +116,8 @@ static void count_strata(struct sampler *s, struct stratum *strata)
 	sqlite3_finalize(count);
 }
 
-/* From 0 to 1. Any number of the first ones is spread evenly. */
+/* A sample's position in the table, from 0 to 1. Steps of the golden ratio spread the first n
+ * samples evenly, for any n. */
 static double position(unsigned sample)
 {
 	return fmod((sample + 1) * 0.6180339887498949, 1);

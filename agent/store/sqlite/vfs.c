@@ -299,7 +299,7 @@ static int on_time(sqlite3_vfs *v, sqlite3_int64 *ret_ms)
 
 static void make(void)
 {
-	connection_start_sqlite(); /* else finding a VFS would, without our settings */
+	connection_start_sqlite(); /* or sqlite3_vfs_find() would start it without our settings */
 	sqlite3_vfs *found = sqlite3_vfs_find(NULL);
 
 	if (!found)

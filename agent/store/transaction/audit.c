@@ -89,7 +89,8 @@ void audit_batch(const struct namespace *ns, struct store_request *const *reques
 		INVARIANT(!r->wrote || (r->status == 0 && !store_is_step(r->sql)));
 		INVARIANT(!r->wrote || (!r->settled && !r->duplicate_of));
 		INVARIANT(r->duplicate_of <= ns->applied);
-		/* Another request of the batch may have begun it again. */
+		/* ERR_CONFLICT ends the transaction, but another request of the batch may have
+		 * begun it again. */
 		if (r->sql->step != SQL_STEP_NONE && (n == 1 || !any_begins))
 			INVARIANT(r->status != ERR_CONFLICT || !is_open(ns, r->sql));
 	}

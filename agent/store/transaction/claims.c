@@ -218,7 +218,7 @@ static void protect(struct claim *k, const struct finder *f)
 
 	if (!t || (cheap && guards_add(t, k->footprint, f, k->params, k->found_sum)))
 		return;
-	/* A native query of one table promises to lock no more than its rows. */
+	/* In a native transaction, a query of one table must lock only its rows, not the table. */
 	if (k->level != ISOLATION_NATIVE || k->footprint->tables.n > 1)
 		escalate(k, f);
 }
@@ -239,7 +239,8 @@ static int claim_rows(struct claim *k, const struct finder *f, struct err *e)
 	bool needed = protects(k, f) || locks_rows(k, f);
 
 	if (!f->stmt) {
-		/* INSERT IGNORE looks for parents that way, whose keys it locks anyway. */
+		/* No table lock for INSERT IGNORE: its subqueries look for parent rows, whose keys
+		 * it locks anyway. */
 		if (needed && (f->role != FINDER_CONDITION || is_asked(k, f->role)) &&
 		    !k->footprint->ignores)
 			escalate(k, f);

@@ -68,7 +68,7 @@ static void discard(struct frozen_list *l, struct frozen *f)
 	free(f);
 }
 
-/* If a thread has it, that thread calls this again. */
+/* Ends a snapshot. If a thread is using it, that thread calls this again to release it. */
 static void end(struct frozen_list *l, struct frozen *f)
 {
 	l->open_n -= f->client && !f->owned;

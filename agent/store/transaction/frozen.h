@@ -25,8 +25,8 @@
 #include "agent/store/base/request.h"
 
 #define FROZEN_SPARE_MAX 32
-/* Each has files open, so there are no more while the databases' share of descriptors is used up.
- */
+/* Each snapshot has files open. From this many on, new ones are refused while the databases' share
+ * of file descriptors is used up. */
 #define FROZEN_CROWDED_MAX 1000
 
 struct frozen_list;

@@ -22,7 +22,7 @@ struct offload {
 	bool step;	/* of a transaction over several requests: `records` begins with that
 			   transaction's own */
 	bool first;	/* the transaction has neither read nor written before */
-	bool grows;	/* others have written since its transaction began to (apply.h) */
+	bool grows;	/* others wrote since the transaction's first write: applier.grows */
 	uint64_t since; /* the stamp (lock/history.h) of the state on which it is based */
 	/* Input of the run: */
 	struct store_options o;

@@ -60,7 +60,7 @@ static uint64_t tables_needed(struct run *run, const struct statement *st)
 	for (uint32_t i = 0; i < target->relations->keys_n; i++)
 		if (target->relations->keys[i].foreign)
 			parents |= table_bit(target->relations->keys[i].table);
-	/* It may be inserting a row that it has deleted. */
+	/* The INSERT may reuse a key that the transaction has deleted from the same table. */
 	uint64_t table = target->relations->table;
 	bool removed = locks_find(&run->ns->transactions.locks, write_set_keys_of(table),
 				  &run->transaction->owner);

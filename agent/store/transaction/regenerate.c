@@ -135,12 +135,12 @@ int regenerate_run(struct run *run, bool *ret_fresh)
 
 struct regenerate_scan {
 	struct run *run;
-	uint64_t cursors[CURSORS_MAX]; /* their tables, if these have hidden rows */
+	uint64_t cursors[CURSORS_MAX]; /* by cursor: its table, if that has hidden rows */
 	int ignored_until;	       /* instructions before this address are not checked */
 	/* In a trigger: its table, and the operand with which Param loads the new row's rowid. */
 	uint64_t trigger_table;
 	int64_t new_rowid;
-	uint64_t loaded; /* the previous instruction has loaded the rowid of a visible row of it */
+	uint64_t loaded; /* table of the visible row whose rowid the last instruction loaded */
 };
 
 static uint64_t hidden_table_at(const struct run *run, int64_t root)

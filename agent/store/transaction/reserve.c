@@ -198,7 +198,7 @@ static struct schema_table *find_reserved(struct run *run, const char *name)
 	if (schema_table(&ns->schema, name, &t, &ignored) || !t || !t->relations || !t->rowid)
 		return NULL;
 	struct relations *r = t->relations;
-	/* MySQL's clients name the values of a primary key that is not AUTO_INCREMENT. */
+	/* MySQL's clients supply the values of a primary key that is not AUTO_INCREMENT. */
 	bool named = t->aliased &&
 		     (run->r->sql->flags & (SQL_COUNT_CHANGED | SQL_FIRST_ID)) == SQL_COUNT_CHANGED;
 	if (!reserved(&ns->capture, r) || r->reserve_refused || named || t->autoincrement ||

@@ -445,7 +445,7 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
 	int code = transact_savepoint(t, st, e);
 	if (!code && st->kind == STATEMENT_ROLLBACK_TO) {
 		run->cut = t->savepoints.marks[t->savepoints.n - 1];
-		if (!run->cut.len) /* it was set before the records had their head */
+		if (!run->cut.len) /* the savepoint was set before the records had their header */
 			run->cut.len = t->items_at;
 	}
 	return code;

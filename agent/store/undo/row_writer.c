@@ -182,8 +182,8 @@ static int note_result(struct row_write *r, struct err *e)
 	return buf_ok(&r->after) ? 0 : no_memory(e);
 }
 
-/* The table's rules have set the timestamps that the update did not change. They accept another
- * value when nothing else changes. */
+/* The table's rules have set the ON UPDATE timestamps that the update did not change. Writes the
+ * wanted values in a second update, which the rules accept because nothing else changes. */
 static int reset_timestamps(struct row_write *r, struct err *e)
 {
 	struct row_writer *w = r->writer;

@@ -7,8 +7,9 @@
 #include "agent/store/undo/row_writer.h"
 #include "common/array.h"
 
-#define SWEEPS_MAX 4  /* over the single changes, in alternating directions */
-#define ROUNDS_MAX 16 /* of the rest together; each leaves out those that have failed */
+#define SWEEPS_MAX 4 /* passes that try each change alone, in alternating directions */
+/* Tries of the remaining changes together, each without those that have failed. */
+#define ROUNDS_MAX 16
 
 struct item {
 	struct row_write write;
@@ -126,7 +127,8 @@ static int sweep(struct undo_batch *b, struct err *e)
 	return code;
 }
 
-/* SQLite checks unique keys at once, so a row whose key is still in use steps aside. */
+/* SQLite checks unique keys immediately. So if a row's new key is still in use, the row is deleted
+ * now and inserted again after the other changes. */
 static int write_or_step_aside(struct undo_batch *b, struct item *it, struct err *e)
 {
 	struct capture_mark mark = capture_mark(&b->ns->capture);
@@ -267,8 +269,9 @@ int undo_batch_run(struct run *run, const struct sql_statement *q, struct err *e
 
 	if (code)
 		return code;
-	connection_limit(run->c, 0);	  /* it cannot be offloaded */
-	run->transaction->related = true; /* COMMIT may apply the rows again, and as suppressly */
+	connection_limit(run->c, 0); /* it cannot be offloaded */
+	/* If COMMIT applies the rows again, triggers and foreign keys must be off then too. */
+	run->transaction->related = true;
 	/* Two runs that insert the same rows without a key would have no other lock in common. */
 	if (changes.s.n)
 		write_set_add(run->ns->capture.write_set, WRITE_SET_ROW, table_hash(UNDO_STATEMENT),
