@@ -130,7 +130,7 @@ static void close_if_left(int duplicate, int listener)
 		close(duplicate);
 }
 
-/* It runs on threads that libmicrohttpd has started. */
+/* Wraps http_handle() to give libmicrohttpd's own threads a signal stack. */
 static enum MHD_Result handle(void *ctx, struct MHD_Connection *connection, const char *path,
 			      const char *method, const char *version, const char *data,
 			      size_t *data_n, void **exchange)
@@ -157,7 +157,7 @@ static int start(struct http_daemon *d, struct err *e)
 	unsigned flags = MHD_USE_EPOLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME |
 			 MHD_USE_ERROR_LOG | MHD_USE_TURBO |
 			 (tls ? MHD_USE_TLS : MHD_USE_NO_LISTEN_SOCKET);
-	/* Without TLS, direct.c observes the limit. */
+	/* Without TLS, direct.c enforces the connection limit. */
 	unsigned most = conf->http_connections + (tls ? 0 : SPARE);
 
 	if (!tls)
@@ -279,8 +279,8 @@ static void renew(struct http_server *s)
 	}
 }
 
-/* It has been quiesced, so MHD leaves the listener open. Its threads may use that until they end.
- */
+/* The daemon has been quiesced, so MHD leaves the listener open. It is closed last, because MHD's
+ * threads may use it until they end. */
 static void stop(struct http_daemon *d)
 {
 	MHD_stop_daemon(d->mhd);

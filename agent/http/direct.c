@@ -16,13 +16,13 @@
 #include <unistd.h>
 
 #define THREADS 2
-#define INPUT_BYTES 32768 /* a larger request is libmicrohttpd's */
+#define INPUT_BYTES 32768 /* larger requests are handed to libmicrohttpd */
 #define EVENTS (EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)
 #define EVENTS_MAX 64
-#define REQUESTS_MAX 16 /* refused ones of one client, before others are served */
-#define LOOKS_MAX 16	/* a request that comes in more pieces is, too */
-#define ACCEPTS_MAX 64	/* at once, before others are served */
-#define FULL_MS 50	/* until it is tried again to accept, when there was no room */
+#define REQUESTS_MAX 16 /* rejected requests of one client in a row, before others are served */
+#define LOOKS_MAX 16	/* peeks at an incomplete request, before libmicrohttpd gets it */
+#define ACCEPTS_MAX 64	/* connections accepted in a row, before existing ones are served */
+#define FULL_MS 50	/* delay before accepting again when a connection limit was reached */
 
 struct direct {
 	struct http_conn *conn;
@@ -30,13 +30,13 @@ struct direct {
 	struct exchange *x; /* under way; NULL: none */
 	bool more;	    /* there may be input that was not looked at */
 	bool hung;	    /* the client has closed its end, or the connection is broken */
-	unsigned looks;	    /* at a request that is not complete */
+	unsigned looks;	    /* times that an incomplete request was peeked at */
 	uint64_t head_us;   /* when the head of that request came; 0: it has not */
 	struct http_head head;
 	struct buf text; /* the head's bytes */
 	/* The answer's head; its body is in the exchange. */
 	struct buf out;
-	size_t sent; /* of both */
+	size_t sent; /* bytes of head and body together */
 };
 
 struct direct_thread {
@@ -257,7 +257,7 @@ static void serve(struct direct *d)
 
 	for (int i = 0; !d->x && d->more; i++) {
 		if (i == REQUESTS_MAX) {
-			/* Reports the input once more. */
+			/* Rearms the edge-triggered event, so that the rest is served later. */
 			epoll_ctl(d->thread->poll, EPOLL_CTL_MOD, d->conn->fd, &again);
 			return;
 		}
@@ -270,7 +270,7 @@ static void on_event(struct direct *d, uint32_t events)
 {
 	d->more = true;
 	d->hung |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-	/* With an answer on its way there may be room for more of it. */
+	/* The socket may have become writable while a response is partly sent. */
 	if (d->x && d->x->answered && !send_some(d))
 		return;
 	serve(d);
@@ -355,7 +355,8 @@ static void *run(void *arg)
 	while (!atomic_load(&all->stops)) {
 		bool full = t == all->threads && all->full;
 		int n = epoll_wait(t->poll, events, EVENTS_MAX, full ? FULL_MS : -1);
-		/* An event's connection exists until its own event: only then are others served. */
+		/* In this loop only a connection's own event can free it. Resumed exchanges can
+		 * free any, so they are handled afterwards. */
 		for (int i = 0; i < n; i++) {
 			if (events[i].data.ptr == all)
 				accept_some(all);

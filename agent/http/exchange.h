@@ -140,13 +140,13 @@ void exchange_fail(struct exchange *x, unsigned status, const char *code, const 
  * failed. */
 bool exchange_hold(struct exchange *x, size_t bytes);
 const char *exchange_header(const struct exchange *x, const char *name); /* NULL if absent */
-/* The life of an exchange, for those who read requests and send answers. */
+/* Creates and drives an exchange: for the code that reads requests and sends responses. */
 struct exchange *exchange_new(struct http_server *s, struct http_conn *c); /* NULL: no memory */
 void exchange_route(struct exchange *x, const char *method, const char *path);
 void exchange_take(struct exchange *x, const void *body, size_t n); /* a part of the body */
-/* Runs steps until the exchange is answered, or false: until it is resumed. */
+/* Runs steps until the exchange is answered (true) or paused (false). */
 bool exchange_run(struct exchange *x);
-void exchange_answers(struct exchange *x, enum http_phase phase); /* its answer is about to go */
+void exchange_answers(struct exchange *x, enum http_phase phase); /* call just before sending */
 void exchange_free(struct exchange *x);
 /* The life of a connection. The caller closes the descriptor after http_conn_close. */
 struct http_conn *http_conn_open(struct http_server *s, const struct http_daemon *d, int fd);
@@ -154,7 +154,7 @@ void http_conn_enter(struct http_conn *c, enum http_phase phase); /* restarts it
 void http_conn_close(struct http_conn *c);
 /* Gives the connection, and what waits in its socket, to libmicrohttpd. */
 void http_conn_hand_over(struct http_conn *c);
-struct http_conn *http_conn_direct(struct http_server *s); /* one of direct.c's; NULL: no more */
+struct http_conn *http_conn_direct(struct http_server *s); /* any of direct.c's; NULL: none left */
 /* libmicrohttpd's callbacks. */
 enum MHD_Result http_handle(void *server, struct MHD_Connection *connection, const char *path,
 			    const char *method, const char *version, const char *data,

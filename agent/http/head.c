@@ -41,7 +41,8 @@ static bool take_length(const char *digits, size_t *ret_bytes)
 	return true;
 }
 
-/* What the fields say about where the request ends, and what follows it. */
+/* Whether direct.c can serve a request with these headers: one Host, one Content-Length, and none
+ * that changes the framing, ends keep-alive or asks for a streamed result. */
 static bool is_plain(const struct http_head *h, const char *bytes, size_t *ret_body_bytes)
 {
 	static const char *const others[] = {"Transfer-Encoding", "Expect", "Upgrade", "Trailer",

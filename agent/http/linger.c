@@ -40,7 +40,8 @@ static bool drain(int fd)
 	return n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR));
 }
 
-/* Other threads only append after the first n. */
+/* Drains the first n lingering sockets, and closes those that have ended or timed out. Meanwhile,
+ * other threads only append to s->lingering. */
 static void look(struct http_server *s, const struct http_lingering *all, unsigned n)
 {
 	bool over[HTTP_LINGERING_MAX] = {false};

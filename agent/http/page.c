@@ -96,7 +96,8 @@ static void put_rate(struct buf *b, double rate)
 	buf_printf(b, rate > 0 && rate < 10 ? "<td>%.1f" : "<td>%.0f", rate);
 }
 
-/* The address that the visitor typed works from there; the listening address may be 0.0.0.0. */
+/* Prefers the Host header, which is known to work for the visitor. The listening address may be
+ * 0.0.0.0. */
 static const char *address(const struct exchange *x)
 {
 	const char *host = exchange_header(x, "Host");

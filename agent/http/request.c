@@ -27,8 +27,8 @@ static int fail_param(const struct json_reader *json, struct err *e)
 				   "{\"hex\":\"00ff\"} for bytes");
 }
 
-/* The bytes take the place of their digits if these had escapes and were decoded: there is not
- * always room for both. */
+/* Parses {"hex":"…"}. If the digits had escapes, they were decoded into r->bytes; the blob then
+ * overwrites them, since the buffer may be too small for both. */
 static int take_hex(struct http_request *r, struct json_reader *json, struct value *ret_value,
 		    struct err *e)
 {

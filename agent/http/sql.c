@@ -202,10 +202,11 @@ static void tell_abandoned(struct exchange *x, uint64_t since)
 	struct http_sql *q = x->sql;
 
 	if (q->shard) {
-		q->forgotten |= since > 0; /* min_index is not a position in its log */
+		q->forgotten |= since > 0; /* min_index is no position in a shard's log */
 		q->shard--;
 	} else if (q->asks) {
-		q->forgotten |= q->shards_n != user_shards(x); /* this node did not know them yet */
+		/* This node may not have known all user shards when the outcome query began. */
+		q->forgotten |= q->shards_n != user_shards(x);
 		succeed(x, since <= q->min_index && !q->forgotten ? "not_done" : "unknown");
 	} else if (since > q->min_index) {
 		exchange_fail(x, 409, "CONFLICT",

@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 
 #define BLOCK_BYTES 65536
-#define KEPT_BYTES (4u << 20) /* of each buffer, between parts */
+#define KEPT_BYTES (4u << 20) /* capacity that each buffer keeps between parts */
 
 struct http_stream {
 	struct exchange *x; /* NULL: the client is gone */
@@ -25,9 +25,9 @@ struct http_stream {
 	struct local_request local;
 	atomic_bool stop;
 
-	struct buf answer; /* the node's latest */
-	int status;	   /* of its transport; the text is then in `answer` */
-	bool fresh;	   /* it has not been turned into lines */
+	struct buf answer; /* the node's latest response */
+	int status;	   /* transport error, whose text is then in `answer`; or 0 */
+	bool fresh;	   /* `answer` has not been converted to lines yet */
 	struct sql_stream rest;
 
 	struct buf lines;
@@ -189,7 +189,7 @@ static void set_stop(struct exchange *x, atomic_bool *stop)
 	pthread_mutex_unlock(&x->server->lock);
 }
 
-/* Whether SQLite's statements write is left to the node, which rejects them. */
+/* Rejects only what is known to write. The node rejects any other SQLite statement that writes. */
 static bool is_query(const struct http_statement *s)
 {
 	return !s->writes &&

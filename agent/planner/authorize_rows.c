@@ -161,8 +161,8 @@ static bool is_locked(const struct ast *lock, const struct ast *table)
 	return !of;
 }
 
-/* For the tables of one FROM, not those of its subqueries. After a UNION, it is that of the last
- * query. */
+/* Requires the privileges for a locking clause on the tables of one FROM, but not of its
+ * subqueries. After a UNION, the clause applies to the last query. */
 static void require_locked(const struct auth_walk *w, const struct ast *lock, const struct ast *x)
 {
 	const struct ast *last_query = NULL;

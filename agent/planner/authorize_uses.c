@@ -19,7 +19,7 @@ static struct slice running_in(const struct emit *m)
 	return slice_str(m->d->database[0] ? m->d->database : m->c->session->database);
 }
 
-/* These filter their rows by the user. */
+/* The tables of these databases show each user only the rows that the user may see. */
 static bool is_virtual(struct slice database)
 {
 	return slice_is(database, "information_schema") || slice_is(database, "system");

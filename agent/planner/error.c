@@ -136,7 +136,7 @@ static struct slice find_key(const struct catalog *c, struct slice names,
 	const uint8_t *comma = memchr(name.p, ',', name.n);
 	if (comma) /* a key without a name has that of its first column */
 		name.n = (size_t)(comma - name.p);
-	/* Only the primary key is a part of the table that ALTER TABLE makes. */
+	/* The new table that ALTER TABLE fills has no key yet but the primary one. */
 	return slice_begins(name, "new.") ? slice_str("PRIMARY") : name;
 }
 
@@ -273,7 +273,8 @@ static void blame_definition(struct err *e, bool compat)
 void mysql_error_of(struct err *e, const struct plan *d, const char *database,
 		    const struct catalog *c, bool compat)
 {
-	/* If an error has ended a transaction or shown damage, that counts, and not its cause. */
+	/* A conflict other than a deadlock, corruption or an I/O error is reported as such, so the
+	 * details of its cause are dropped. */
 	if (e->code == ERR_CONFLICT ? e->detail.reason != REASON_DEADLOCK
 				    : e->code == ERR_CORRUPT || e->code == ERR_IO)
 		e->detail = (struct err_detail){0};

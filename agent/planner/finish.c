@@ -52,8 +52,8 @@ static struct slice keep(struct plan *d, struct buf *b)
 	return copy;
 }
 
-/* The first test is only a shortcut. Definitions are stored as text, which must not have the rules
- * of zones. */
+/* Might the statement need time zone rules? The search for names is only a shortcut. CREATE and
+ * ALTER get none: definitions are stored as text, which must not contain these rules. */
 static bool may_use_zones(struct slice text, struct slice notes)
 {
 	return (notes.n || slice_has(text, "_tz(") || slice_has(text, "my_in_zone(")) &&

@@ -124,7 +124,8 @@ static bool is_on_rows(const struct ast *x)
 	       x->kind == AST_DELETE;
 }
 
-/* The plan of the first statement that it becomes. With a FORMAT, SQLite's own columns tell it. */
+/* EXPLAIN shows the query plan of the first SQLite statement that x becomes. With a FORMAT, the
+ * result keeps SQLite's own columns. */
 static void explain(struct emit *m, const struct ast *x)
 {
 	const struct ast *format = ast_find(x, AST_OPTION), *statement = x->first;
@@ -229,7 +230,7 @@ static void ask_for_missing(struct emit *m)
 	struct plan *d = m->d;
 	struct buf sql = d->sql, names = d->names;
 	struct ast_memory memory = d->memory;
-	/* Only queries are asked about when they are prepared. */
+	/* At PREPARE only queries are sent for checking, so a write is planned as a query then. */
 	bool reads = d->kind == PLAN_READ || (m->c->session->describes && is_on_rows(m->statement));
 	struct plan none = {.kind = reads ? PLAN_READ : PLAN_WRITE,
 			    .uncacheable = true,
@@ -583,7 +584,8 @@ int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_co
 	    !c->session->format_2)
 		return rc;
 
-	/* Does it only have to wait for the upgrade? The last call restores *d and *e. */
+	/* Plan again as if all nodes were upgraded, to see whether that is all it needs. The last
+	 * call restores *d and *e. */
 	struct plan_session session = *c->session;
 	struct plan_context upgraded = *c;
 	session.applications = true;

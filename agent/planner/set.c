@@ -126,7 +126,7 @@ static void characters(struct emit *m, const struct ast *x)
 	}
 }
 
-/* Without SESSION it is for the next transaction only, which its name tells. */
+/* SET TRANSACTION. Without a scope it is for the next transaction only: the names get "next ". */
 static void isolation(struct emit *m, const struct ast *x)
 {
 	const char *scope = x->word ? scope_of(m, x->word) : "next ";

@@ -80,12 +80,12 @@ void user_shards_choose(struct emit *m, const struct catalog *c, struct slice ow
 {
 	struct shard_choice *choice = m->c->shard;
 
-	if (m->views) /* which may only be listed */
+	if (m->views) /* fail instead of choosing a shard: the view may only be listed */
 		emit_fail(m, 1235, "42000", "'%.*s' is a per-user table, which a view cannot use",
 			  NAME(cause));
 	if (!emit_ok(m))
 		return;
-	if (choice->outer) { /* it has a shard of another database already */
+	if (choice->outer) { /* another database's shard has been chosen already */
 		user_shards_refuse(m, cause);
 		return;
 	}

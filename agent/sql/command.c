@@ -160,7 +160,7 @@ static int take_privilege(struct command_parser *r)
 	else if (privileges_named(name))
 		c->privileges |= privileges_named(name);
 	else if (c->verb == COMMAND_REVOKE && strcasecmp(name, "GRANT OPTION") == 0)
-		return 0; /* nobody has it */
+		return 0; /* no account has this privilege, so there is nothing to revoke */
 	else if (strcasestr(others, listed))
 		return unsupported(r, name, "administration needs the role admin");
 	else if (strcasecmp(name, "USAGE") != 0)
@@ -410,7 +410,8 @@ static int parse_show_grants(struct command_parser *r)
 	return rc ? rc : finish(r);
 }
 
-/* MariaDB writes PASSWORD('text'), and takes a plain string for a hash. */
+/* MariaDB's syntax is PASSWORD('text'); it treats a bare string as a hash. So a bare string that
+ * looks like a hash is rejected. */
 static int parse_set_password(struct command_parser *r)
 {
 	const char *text = r->c->password;

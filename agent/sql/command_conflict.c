@@ -145,7 +145,7 @@ static bool param_of(struct correcting *k, struct token t, struct value *ret_val
 	return true;
 }
 
-/* `t` may be only its sign or point. */
+/* Parses a number. `t` is its first token, which may be just a sign or a decimal point. */
 static bool take_number(struct correcting *k, struct token t, struct conflict_correction *c)
 {
 	const uint8_t *from = t.text.p;

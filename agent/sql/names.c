@@ -122,7 +122,7 @@ static bool is_query_name(struct slice sql, const char *name)
 	return false;
 }
 
-/* Is the name without a qualifier that of a stored table, in a place where it could have one? */
+/* Does `t` name a stored table without a namespace, in a place where a namespace is allowed? */
 static bool is_unqualified(const struct name_scanner *r, struct token t)
 {
 	static const char *const keywords[] = {"select",  "values",   "with", "set",

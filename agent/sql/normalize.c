@@ -11,8 +11,8 @@ struct normalizer {
 	char *text;
 	size_t n;
 	bool blank;	   /* white space precedes the next token */
-	bool operand;	   /* the last token ended one, so a sign is an operator */
-	bool number;	   /* the last token began or continued one */
+	bool operand;	   /* the last token ended an operand, so a sign is an operator */
+	bool number;	   /* the last token began or continued a number */
 	bool secret;	   /* a password may follow, in any kind of quotes */
 	struct slice word; /* the last token, if it was a word */
 	unsigned depth;
@@ -197,7 +197,7 @@ size_t normalize(struct slice sql, unsigned modes, char *ret_text)
 	struct my_lexer mysql = my_lexer_of(sql, &o);
 	struct normalizer z = {.sql = sql, .text = ret_text};
 
-	/* A full text can become shorter again while a list is open. */
+	/* Continue past the limit while a list is open, since collapsing it shortens the text. */
 	while (z.n < NORMALIZE_BYTES_MAX || z.list_depth) {
 		struct token t =
 			modes == NORMALIZE_SQLITE ? token_peek(sql, z.at) : next_of_mysql(&mysql);

@@ -113,7 +113,7 @@ static bool find_stored(const struct own_names *o, const struct sql_object *p, c
 	}
 	if (renamed || !is_others || (o->admin && !p->creates))
 		return renamed;
-	/* Another user may have chosen even that name. */
+	/* Append @user, and look that name up as well: another user may have taken it too. */
 	char longer[2 * SQL_OBJECT_NAME_BYTES];
 	if (snprintf(longer, sizeof longer, "%s@%s", name, o->user) >= (int)sizeof longer ||
 	    !find_stored(o, p, longer, ret_stored, size))
@@ -139,12 +139,12 @@ struct slice own_names_table(const struct own_names *o, bool trigger, const char
 
 struct own_names_scan {
 	struct slice sql;
-	size_t from, at;		 /* before and after `t` */
-	struct token t, before, earlier; /* the last three */
+	size_t from, at;		 /* offsets before and after `t` */
+	struct token t, before, earlier; /* the current token and the two before it */
 	struct token verb;
 	bool unaliased;	     /* SQLite knows a table only by its stored name here */
-	size_t subquery_end; /* of the last outermost subquery there, */
-	bool subquery_hides; /* which may give the table's name to something else */
+	size_t subquery_end; /* end of the last outermost subquery in such a place */
+	bool subquery_hides; /* that subquery may give the table's name to something else */
 };
 
 static bool next(struct own_names_scan *s)

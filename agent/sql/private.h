@@ -26,7 +26,7 @@ bool private_is_others(const char *user, struct slice table);
 /* A cheap check: false if the statement certainly names no temporary table of a MySQL session
  * (common/mysql/temporary.h), nor the function behind CHECK TABLE. */
 bool private_may_be_hidden(struct slice sql);
-/* Does it name that function, whose argument could be any table? */
+/* Does the statement name the function behind CHECK TABLE, whose argument could be any table? */
 bool private_checks_table(struct slice sql);
 /* Does it name a temporary table, or its index or trigger, other than those that begin with `own`?
  * NULL: none is allowed. */

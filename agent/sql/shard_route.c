@@ -230,7 +230,7 @@ static int check_in_shard(const struct shard_route *p, const struct routed_state
 	static const char *const of_file[] = {"pragma", "vacuum", NULL};
 	char name[SQL_OBJECT_NAME_BYTES];
 	struct sql_object o;
-	/* Then it is the PRAGMA that names the per-user table. */
+	/* If a PRAGMA is the whole request, it must itself name the per-user table: allow it. */
 	bool alone = p->cause[0] && p->request->statements_n == 1 &&
 		     s->sql.n == sql_first_statement(p->request).text.n;
 

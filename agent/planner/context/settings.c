@@ -404,7 +404,7 @@ static int take_charset(const struct setting *s, struct slice text, struct buf *
 				 "This version of drover doesn't yet support 'character "
 				 "set %s'",
 				 c->charset);
-	/* No client can send its statements in them. */
+	/* A client cannot send statements in UTF-16, UTF-32 or UCS-2. */
 	if (strcmp(s->name, "character_set_client") == 0 &&
 	    (strncmp(c->charset, "utf16", 5) == 0 || strcmp(c->charset, "utf32") == 0 ||
 	     strcmp(c->charset, "ucs2") == 0))
@@ -413,7 +413,7 @@ static int take_charset(const struct setting *s, struct slice text, struct buf *
 	return 0;
 }
 
-/* May the one value of a setting be given as this number? */
+/* For a SETTING_ONLY: is the number n another way to write `word`, its only allowed value? */
 static bool is_number_of(const char *word, int64_t n)
 {
 	return strcmp(word, n ? "ON" : "OFF") == 0 || (n == 0 && strcmp(word, "NO_CHAIN") == 0);

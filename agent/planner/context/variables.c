@@ -312,7 +312,7 @@ static struct slice zone_of(const struct variables *v)
 	return zone.s;
 }
 
-/* Of literals, if the session has named only a character set, or not even that. Without
+/* The collation of literals if the session has set no collation, at most a character set. Without
  * mysql_defaults they are case-sensitive in any character set. */
 static uint16_t literal_collation(const struct variables *v)
 {
@@ -512,8 +512,8 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 
 	if (!plain_name(name, plain) || (plain[0] != '@' && !(s = setting_find(plain))))
 		return my_refuse(e, 1193, "HY000", "Unknown system variable '%s'", plain);
-	/* SET GLOBAL acts on the global variables themselves, after a check of privileges. So this
-	 * scope is part of a quoted name. */
+	/* SET GLOBAL acts on the global variables themselves, after a check of privileges. So a
+	 * "global." prefix here can only come from a quoted name, and must not be accepted. */
 	if (s && v->global && is_global(name))
 		return my_refuse(e, 1193, "HY000", "Unknown system variable; use SET GLOBAL %s",
 				 plain);

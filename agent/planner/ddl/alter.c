@@ -130,7 +130,8 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool
 	buf_done(&text);
 }
 
-/* Their triggers name all columns. */
+/* Whether the ON UPDATE triggers can stay. They name every column, so all names must be the
+ * same. */
 static bool same_touches(const struct alteration *a)
 {
 	if (a->now.columns_n != a->was->columns_n)
@@ -255,9 +256,10 @@ static bool keeps_key(const struct alteration *a, const struct my_key *key)
 	return keeps;
 }
 
-/* ALTER IGNORE. With a second new key, which rows stay depends on both at once; and rows of other
- * tables must not lose their parents. Duplicates are an error there, as without IGNORE. true: the
- * rows are counted. */
+/* ALTER IGNORE: deletes the rows that duplicate the first new unique key. It does not for further
+ * new keys, where the surviving rows depend on all keys at once, nor if rows of other tables could
+ * lose their parents. Those duplicates are an error, as without IGNORE. true: the rows are
+ * counted. */
 static bool ignore_duplicates(struct emit *m, const struct alteration *a)
 {
 	if (m->c->session->variables->foreign_key_checks && is_referenced(a))
@@ -272,8 +274,8 @@ static bool ignore_duplicates(struct emit *m, const struct alteration *a)
 	return false;
 }
 
-/* SQLite refuses duplicates without naming their value or the key. To find them costs as much as
- * the key itself, so that is done only after it has. */
+/* SQLite's error for a duplicate names neither the value nor the key. Finding them costs as much as
+ * building the key, so it is done only when the statement has failed and is planned again. */
 static void seek_duplicates(struct emit *m, const struct alteration *a)
 {
 	m->d->hides_duplicate = !m->c->seeks_duplicate;
@@ -337,7 +339,7 @@ static void refuse_partitions(struct emit *m, const struct ast *x)
 	}
 }
 
-/* ALTER TABLE IF EXISTS, and there is none. */
+/* For ALTER TABLE IF EXISTS on a missing table: adds a note, plans nothing and returns true. */
 static bool passes_over(struct emit *m, const struct ast *x, const struct ast *name)
 {
 	const struct catalog *c = x->kind == AST_ALTER_TABLE && x->flags & AST_F_IF_EXISTS
@@ -466,7 +468,8 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	note_actions(m, a.was, x);
 	defaults_ignore_foreign_keys(m, &a.now, a.was);
 	struct slice to = a.now.name;
-	if ((m->rc = table_rename(&a.now, a.was->name, m->memory, m->e))) /* until alter_name */
+	/* The table keeps its old name until alter_name(). */
+	if ((m->rc = table_rename(&a.now, a.was->name, m->memory, m->e)))
 		return;
 	define_format(m, &a.now, a.was, &a.from,
 		      a.was->legacy && (!alter_adopts(x) || emit_is_legacy(m)));

@@ -125,7 +125,8 @@ static bool is_indexed(const struct my_table *t, uint32_t column)
 	return false;
 }
 
-/* A row that ends before a column shows its default, if that is a literal in SQLite's text. */
+/* Whether the column can be added without rewriting the rows. For a stored row that lacks it,
+ * SQLite returns the default, provided that is a literal in SQLite's definition. */
 static bool may_be_missing(const struct my_table *t, uint32_t column)
 {
 	const struct my_column *c = &t->columns[column];
@@ -174,7 +175,8 @@ bool alter_keeps_missing(const struct alteration *a)
 {
 	const uint32_t flags = MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL;
 
-	/* Release 0.2.0 kept no record of such columns. */
+	/* Release 0.2.0 did not record which columns rows may lack, so a legacy table has all its
+	 * columns checked. */
 	if (!a->was->legacy && !a->now.added_from)
 		return true;
 	for (uint32_t i = a->was->legacy ? 0 : a->now.added_from; i < a->was->columns_n; i++) {

@@ -16,7 +16,7 @@ bool alter_adopts(const struct ast *x)
 	return false;
 }
 
-/* Whole numbers that refer to others have their type. */
+/* Gives each integer column of a foreign key the integer type of the column that it references. */
 static void follow_parents(const struct catalog *c, struct my_table *t)
 {
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {

@@ -177,7 +177,8 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 		if (my_type_binary(now->type) != my_type_binary(shown.type) &&
 		    shown.type.base >= MY_CHAR)
 			shown = convert_for_column(m, shown, &now->type);
-		if (my_type_number(shown.type)) /* for an ENUM it is no position */
+		/* As a string, so that an ENUM does not take the number for a position. */
+		if (my_type_number(shown.type))
 			shown.term = TERM(m, "my_as_char(%)", shown);
 		emit_term(m, stored_convert(m, shown, &a->now, now, 0));
 	} else {

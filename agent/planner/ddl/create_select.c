@@ -9,7 +9,8 @@
 #include "agent/planner/expr/convert.h"
 #include "agent/planner/query/queries.h"
 
-/* CAST(x AS CHAR) has no length, and a VARCHAR of more than 65535 bytes cannot be. */
+/* Turns a VARCHAR or VARBINARY that is too long for a column (65535 bytes) into LONGTEXT or
+ * LONGBLOB. CAST(x AS CHAR), which has no length, gives such a type. */
 static struct my_type storable(struct my_type t)
 {
 	bool text = t.base == MY_VARCHAR && t.length > 16383;
@@ -34,7 +35,7 @@ static struct my_type type_of_unknown(const struct my_column *declared)
 	return my_type(whole ? MY_BIGINT : MY_DOUBLE);
 }
 
-/* The table and column that the result's column is; NULL: it is computed. */
+/* The table column from which a result column is selected; NULL: it is computed. */
 static const struct my_column *origin(const struct catalog *c, const struct plan_column *from,
 				      const struct catalog_table **ret_table)
 {
@@ -102,7 +103,8 @@ static bool is_loose(const struct emit *m, const struct plan_column *from)
 	       (from->type.open_scale || (from->type.base == MY_UNKNOWN && m->older));
 }
 
-/* Strings get a type without a limit, unless their column declares one and so suits an index. */
+/* Gives a string column an unlimited type, unless its source column declares a length. That stays
+ * limited, so that the column can be indexed. */
 static struct my_column with_room(const struct catalog *c, struct my_column column,
 				  const struct plan_column *from)
 {

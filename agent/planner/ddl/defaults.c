@@ -79,8 +79,9 @@ static void check_engine(struct emit *m, struct slice name)
 			     (int)name.n, (const char *)name.p);
 }
 
-/* Without a strict sql_mode, MySQL ignores the DEFAULT '' of a TEXT, BLOB or JSON column. It never
- * dumps one, so that in a dump is MariaDB's, as are the literal defaults that MySQL rejects. */
+/* Without a strict sql_mode, MySQL ignores the DEFAULT '' of a TEXT, BLOB or JSON column. MySQL
+ * never dumps such a default, so a dump that has one comes from MariaDB, as does one with the
+ * literal defaults that MySQL rejects. */
 static void drop_empty_default(struct emit *m, struct ast *column)
 {
 	enum my_base base = my_type_base(column->first->word);

@@ -39,7 +39,7 @@ static void put_values(struct emit *m, const struct my_column *c)
 
 	emit_put(m, between);
 	emit_name(m, c->name);
-	/* Without strict sql_mode, '' stands for what is no value. */
+	/* Allow '', which stands for an invalid value when sql_mode is not strict. */
 	emit_put(m, " IN (''");
 	for (uint32_t i = 0; i < c->type.values_n; i++)
 		EMIT(m, ",$t", c->type.values[i]);
@@ -176,7 +176,7 @@ static bool names_auto_increment(const struct my_table *t, const struct ast *x)
 	return false;
 }
 
-/* Defaults are evaluated before the row gets its number. */
+/* Rejects a default that names the AUTO_INCREMENT column: it is evaluated before the id exists. */
 static void check_late_default(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	struct slice sql;
@@ -189,7 +189,7 @@ static void check_late_default(struct emit *m, const struct my_table *t, const s
 			  (int)c->name.n, (const char *)c->name.p);
 }
 
-/* A default in SQLite cannot name columns. */
+/* Writes the default with the planner. false: it names columns, which SQLite's defaults cannot. */
 static bool put_planned(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
 	struct plan scratch;

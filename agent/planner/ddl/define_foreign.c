@@ -21,7 +21,7 @@ static void refuse(struct emit *m, const struct my_table *t, const struct my_for
 		 (int)t->name.n, (const char *)t->name.p);
 }
 
-/* Does the key begin with these columns, and is it made of nothing else? */
+/* Does the key begin with the columns that `f` references? *ret_whole: it has no others. */
 static bool begins(const struct my_table *parent, const struct my_key *key,
 		   const struct my_foreign *f, bool *ret_whole)
 {

@@ -76,7 +76,7 @@ static void warn_unpartitioned(struct emit *m)
 
 void define_note(struct emit *m, const struct my_table *t)
 {
-	size_t at = m->out->len - strlen("("); /* the reader looks for it */
+	size_t at = m->out->len - strlen("("); /* my_table_of_note() needs the parenthesis */
 	struct my_table again;
 	struct err why = {0};
 
@@ -213,7 +213,7 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 	EMIT(m, "$n AFTER UPDATE ON $n WHEN NEW.$n IS OLD.$n AND NEW.$n",
 	     define_joined(m, t->name, c->name, MARK_RULE), t->name, c->name, c->name, c->name);
 	emit_printf(m, " IS NOT %s", now);
-	/* This names the other columns, which 0.1.0 nodes then could not drop. */
+	/* This condition names the other columns, which 0.1.0 nodes then could not drop. */
 	if (m->plain != PLAIN_RELEASED)
 		define_if_changed(m, t);
 	EMIT(m, " BEGIN UPDATE $n SET $n", t->name, c->name);

@@ -144,7 +144,8 @@ static bool put_shown(struct plain_text *p, const struct ast *x)
 	return ok && fill(p, "%1))", x);
 }
 
-/* TRIGGER_STORED('t', 'a'): what the row has by now; TRIGGER_GIVEN('a'): what it got. */
+/* TRIGGER_STORED('t', 'a') reads the row's current value from the table; TRIGGER_GIVEN('a') is the
+ * value that the statement supplied, NEW.a. */
 static bool put_stored(struct plain_text *p, const struct ast *x, bool by_now)
 {
 	struct slice name = by_now ? x->first->next->text : x->first->text;
@@ -261,7 +262,8 @@ static bool put_aggregate(struct plain_text *p, const struct ast *x, bool *ret_o
 	return true;
 }
 
-/* The release's functions have MySQL's names, but for these; units are texts there. */
+/* Writes a call of a function of release 0.1.0. These have MySQL's names, except as listed here,
+ * and take time units as strings. */
 static bool put_released(struct plain_text *p, const struct ast *x)
 {
 	static const char *const names[][2] = {

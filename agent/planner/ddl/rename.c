@@ -7,9 +7,9 @@
 #include <string.h>
 
 struct renaming {
-	struct my_table *tables; /* of the catalog, as they become */
-	struct slice *were;	 /* the names of those that change theirs */
-	bool *refer;		 /* to another name than before */
+	struct my_table *tables; /* the catalog's tables, with their new names */
+	struct slice *were;	 /* by table: its old name; empty if it is not renamed */
+	bool *refer;		 /* by table: a name in its foreign keys changes */
 	uint32_t n;
 };
 
@@ -64,7 +64,7 @@ static void refer_to(struct renaming *r, struct slice was, struct slice now)
 	}
 }
 
-/* Else they are dropped, and built again under their new names. */
+/* Whether the indexes can be renamed in place. If not, they are dropped and rebuilt. */
 static bool renames_indexes(const struct emit *m, const struct my_table *t)
 {
 	return !emit_is_legacy(m) && !temporary_is(t->name);
@@ -95,7 +95,8 @@ static bool rename_one(struct emit *m, struct renaming *r, struct slice was, str
 	if (!r->were[t - r->tables].n)
 		r->were[t - r->tables] = t->name;
 	refer_to(r, was, now);
-	r->refer[t - r->tables] |= t->foreigns_n > 0; /* their names can have the table's */
+	/* The names of its foreign keys may contain the table's name. */
+	r->refer[t - r->tables] |= t->foreigns_n > 0;
 	m->rc = m->rc ? m->rc : table_rename(t, now, m->memory, m->e);
 	return !t->is_view;
 }

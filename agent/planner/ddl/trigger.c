@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-/* Those that a trigger of release 0.2.0 takes from the session that reads it. */
+/* The sql_mode flags that a trigger of release 0.2.0 takes from the session that parses it. */
 #define PARSER_MODES                                                               \
 	(MODE_ANSI_QUOTES | MODE_NO_BACKSLASH_ESCAPES | MODE_HIGH_NOT_PRECEDENCE | \
 	 MODE_REAL_AS_FLOAT)
@@ -149,7 +149,7 @@ static bool is_behind(const struct trigger_gen *a, const struct trigger *trigger
 	return false;
 }
 
-/* The columns that others have set when it fires. */
+/* By column: whether another trigger for the same event assigns it with SET NEW.a. */
 static bool *stored_before(const struct trigger_gen *a, const struct trigger *trigger)
 {
 	bool *columns = emit_memory(a->m, a->t->columns_n + 1);
@@ -434,7 +434,8 @@ static void check(struct emit *m, const struct trigger *trigger, const struct my
 		emit_fail(m, 1362, "HY000", "Updating of NEW row is not allowed in after trigger");
 	if (x->kind == AST_COLUMN)
 		check_column(m, trigger, t, x);
-	/* Their values would be those of the client that makes the trigger. */
+	/* In a legacy table, these would keep the values of the session that creates the
+	 * trigger. */
 	if ((x->kind == AST_SYSTEM && t->legacy) ||
 	    (x->kind == AST_CALL && t->legacy &&
 	     call_is(x, "LAST_INSERT_ID ROW_COUNT FOUND_ROWS USER "

@@ -213,7 +213,7 @@ static void put_expression(struct body *b, struct slice text)
 				 "'functions that SQLite lacks in triggers'");
 }
 
-/* Would it be another value when it is read again? */
+/* Could the expression have another value when it is evaluated again? */
 static bool changes(const struct ast *x)
 {
 	return function_reads(x) || function_is_random(x);

@@ -134,7 +134,8 @@ static struct my_table put_columns(struct emit *m, const struct catalog *c, cons
 	return t;
 }
 
-/* A query of so many columns that fails, and says why. */
+/* For a view that SQLite cannot express: writes a query with columns_n columns that fails when it
+ * is read, with a message that says to use the MySQL protocol. */
 static void put_apology(struct emit *m, uint32_t columns_n)
 {
 	emit_put(m, "SELECT json_extract('{}','" SQLITE_MYSQL_VIEW "')");
@@ -347,7 +348,8 @@ bool view_is_valid(struct emit *m, const struct catalog *c, const struct catalog
 	return valid;
 }
 
-/* MySQL takes some views with WITH or a derived table for updatable. */
+/* With mysql_compat, rejects WITH CHECK OPTION on a view that is not updatable. Views with WITH or
+ * a derived table are exempt, since MySQL considers some of them updatable. */
 static void check_option(struct emit *m, const struct catalog *c, const struct ast *x,
 			 const struct my_table *view)
 {

@@ -35,8 +35,9 @@ static void keep(struct emit *m, const struct ast *x)
 	add(m, x->at, x->n, term_sql(m, slice_of(m->sql.p + x->at, x->n)));
 }
 
-/* The columns of EXISTS (SELECT * …) do not matter, and so they may be dropped later. In a derived
- * table, an expression without an alias is named by its text. */
+/* Protects two things from being rewritten. The star of EXISTS (SELECT * …) stays, so that its
+ * columns can be dropped later. So does an expression without an alias in a derived table, because
+ * its text is its name. */
 static void keep_some(struct emit *m, const struct ast *x, bool derived)
 {
 	const struct ast *select = x->kind == AST_EXISTS ? x->first : NULL;
@@ -77,7 +78,7 @@ void view_names_begin(struct emit *m, const struct ast *query, const char *datab
 		return;
 	*m->view_names = (struct view_names){.sql = m->sql.p, .query = query};
 	keep_some(m, query, false);
-	if (!ast_has(query, AST_WITH)) /* which could hide a table */
+	if (!ast_has(query, AST_WITH)) /* a CTE could hide a table once that is unqualified */
 		drop_database(m, query, slice_str(database));
 }
 

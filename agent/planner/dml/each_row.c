@@ -38,7 +38,8 @@ static bool refers_to_itself(const struct emit *m, const struct my_table *t, boo
 	return false;
 }
 
-/* Release 0.2.0 accepts rows that refer to each other in any order. */
+/* Must a parent row be written before the rows of the same table that refer to it? Only with
+ * mysql_defaults, since release 0.2.0 accepts any order. */
 static bool needs_parents_first(const struct emit *m, const struct my_table *t)
 {
 	return m->c->session->variables->defaults.mysql && refers_to_itself(m, t, false);
@@ -352,7 +353,7 @@ static void put_replace(struct emit *m, const struct insert *in, struct slice in
 	uint32_t key = define_rowid(in->table);
 	const struct term *keeps_number = NULL;
 
-	if (key != UINT32_MAX) /* each attempt would take another one */
+	if (key != UINT32_MAX) /* keep the first attempt's id, or each would generate a new one */
 		keeps_number = TERM(m, " WHEN my_found('',%,%) THEN 0", key,
 				    upsert_excluded(m, &in->table->columns[key]));
 	m->d->parents = !in->table->foreigns_n;

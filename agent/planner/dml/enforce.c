@@ -15,7 +15,7 @@ static bool names_keyed(const struct my_table *t, const struct ast *x)
 	return false;
 }
 
-/* Does the stored table have it itself? Release 0.2.0 left out those on wide decimals. */
+/* Is the CHECK already in SQLite's definition? Release 0.2.0 omitted those on wide decimals. */
 static bool is_stored(struct emit *m, const struct my_table *t, struct slice expression)
 {
 	size_t at = m->out->len;
@@ -29,7 +29,7 @@ static bool is_stored(struct emit *m, const struct my_table *t, struct slice exp
 	return stored && !(x && names_keyed(t, x));
 }
 
-/* What a generated column will have is not known before. */
+/* Does x name a generated column? Its value is not known until the row is written. */
 static bool names_generated(const struct my_table *t, const struct ast *x)
 {
 	uint32_t i = x->kind == AST_COLUMN ? my_table_column(t, x->text) : UINT32_MAX;
@@ -46,7 +46,7 @@ struct checking {
 	struct emit *m;
 	const struct my_table *t;
 	size_t at;
-	bool writes; /* else it only looks whether there are any */
+	bool writes; /* false: only find out whether there is a CHECK to write */
 	bool found;
 };
 

@@ -42,7 +42,7 @@ static void take_all(struct insert *in, uint32_t but_flags)
 			in->columns[in->columns_n++] = i;
 }
 
-/* NULL if their number is not that of the columns. */
+/* The query's select list; NULL if it has a star, and so does not give the number of columns. */
 static const struct ast *items_of(const struct ast *query)
 {
 	const struct ast *items = query ? ast_find(query, AST_ITEMS) : NULL;
@@ -58,7 +58,7 @@ static void take_unnamed(struct insert *in, const struct ast *row)
 		take_all(in, MY_INVISIBLE);
 }
 
-/* Does the first row leave the column to the table? */
+/* Does the first row omit the column, or give it NULL or DEFAULT? */
 static bool is_left_open(const struct insert *in, const struct ast *rows, uint32_t column)
 {
 	const struct ast *x = rows && rows->first ? rows->first->first : NULL;

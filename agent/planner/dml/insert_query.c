@@ -93,7 +93,7 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 
 	if (in->late_n || in->checks)
 		insert_begin_row(m, in);
-	/* MySQL puts rows of the same table into a temporary one, which rounds quotients. */
+	/* If the query reads the target, MySQL uses a temporary table, which rounds quotients. */
 	bool merged = select_merges(query) && !queries_uses(query, in->table->name);
 	m->scope = around;
 	const struct term *rows =
@@ -106,13 +106,15 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 	bool in_step =
 		(in->named_n || in->closes_up) && insert_is_in_step(m, in, term_print(m, rows));
 	bool numbers = in->closes_up && in_step;
-	/* Merged with a query that sorts, the places would be filled before that. */
+	/* If SQLite merged this with a query that sorts, it would fill the my_variable() slots
+	 * before sorting. MATERIALIZED prevents that. */
 	emit_term(m, TERM(m, "WITH ` new`(%) AS %(%) SELECT ", term_series(m, "` %`", 0, c.n),
 			  numbers || in->named_n || (in->late_n && function_is_random(query))
 				  ? "MATERIALIZED "
 				  : "",
 			  rows));
-	/* A value that is carried is the query's own, not the one that the table makes of it. */
+	/* Carry all named columns if possible (insert_source.c): the upsert then sees the query's
+	 * own values, not those converted for the table. */
 	bool all = in_step && m->assigned_n + in->named_n <= ASSIGNED_MAX;
 	struct slice carry = all ? insert_carry(m, in, &c) : slice_str("");
 	struct slice queued = in->each_row ? insert_queue_named(m, in, &c) : slice_str("");

@@ -41,7 +41,8 @@ static bool reads(const struct ast *x, const struct my_table *t, const struct as
 	return false;
 }
 
-/* With foreign keys of its own, an error could not tell which ones failed. */
+/* A restricting foreign key leads to a DELETE only if the table has no foreign keys of its own.
+ * Otherwise an error would not tell which side had failed. */
 bool replace_deletes(struct emit *m, const struct catalog *c, const struct insert *in)
 {
 	return in->x->word == W_REPLACE && c && in->columns_n > 0 &&

@@ -130,7 +130,8 @@ static const struct ast *value_of(const struct ast *x)
 	return x->kind == AST_ASSIGN && x->first->kind == AST_COLUMN ? x->first->next : x;
 }
 
-/* Does a value name a column? Then it means the values before it. */
+/* Does the row need its columns in scope? A column name in VALUES means the value given to that
+ * column earlier in the row. Defaults that name columns, and checks, need them too. */
 static bool row_names(struct emit *m, const struct insert *in, const struct ast *values)
 {
 	uint32_t i = 0;
@@ -182,7 +183,7 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 		const struct ast *value = value_of(x);
 		uint32_t column = in->columns[i];
 		if (insert_is_generated(&in->table->columns[column])) {
-			/* Dumps have values for them, and no strict mode. */
+			/* Dumps have values for generated columns, and turn strict mode off. */
 			if (value->kind != AST_DEFAULT && value->kind != AST_NULL && !m->lax)
 				changed_refuse(m, in->table, column);
 			continue;

@@ -1,9 +1,9 @@
 /* The columns of INSERT … SELECT's tables that ON DUPLICATE KEY UPDATE names.
  *
  * SQLite's DO UPDATE sees the row that was to be inserted, and nothing else of the query. So the
- * columns are selected as well, and put into places of my_variable() just before their row is
- * inserted. Where that cannot be, those that are inserted are found in that row. A statement that
- * runs row by row queues them with the row. */
+ * columns are selected as well, and saved in slots of my_variable() just before their row is
+ * inserted. If that is not possible, columns that are also inserted are read from the inserted row.
+ * A statement that runs row by row queues them with the row. */
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/expr/variable.h"
@@ -146,7 +146,7 @@ static struct scope_column carried(struct emit *m, const struct insert *in,
 	struct slice row = upsert_excluded(m, &in->table->columns[0]);
 	size_t at = m->out->len;
 
-	/* It names the row, or SQLite would calculate a subquery with it only once. */
+	/* Depend on the row, or SQLite would evaluate a subquery that uses this only once. */
 	emit_printf(m, "my_variable(%u+0*length(typeof(", place);
 	EMIT(m, "$s)))", row);
 	if (my_type_keyed(c.type) || my_type_spills(c.type))

@@ -87,7 +87,7 @@ struct typed upsert_inserted(struct emit *m, const struct ast *x)
 						.table = t});
 }
 
-/* Other tables can refer only to such columns. */
+/* Does it assign a column of a unique key? Foreign keys can reference only such columns. */
 static bool assigns_unique(const struct changed *row)
 {
 	const struct my_table *t = row->table;
@@ -134,7 +134,7 @@ void upsert_assign(struct emit *m, const struct insert *in, struct changed *row)
 
 void upsert_put_conflicts(struct emit *m, const struct my_table *t, struct slice assignments)
 {
-	/* The last one has no target, and so is for all that is left. */
+	/* The last ON CONFLICT clause names no key, and so covers all remaining ones. */
 	for (uint32_t i = 0, left = upsert_keys(t); i < t->keys_n && left > 1; i++) {
 		if (!my_key_is_unique(&t->keys[i]))
 			continue;

@@ -90,7 +90,7 @@ static bool is_evaluated_first(const struct ast *write, const struct ast *clause
 	       (clause->kind == AST_WHERE && ast_find(write, AST_ORDER));
 }
 
-/* That of the first table in x that could be written, or NULL. */
+/* The catalog of the first table in x that could be written, or NULL. */
 static const struct catalog *catalog_of(struct emit *m, const struct ast *write,
 					const struct ast *x)
 {
@@ -198,7 +198,7 @@ struct ast *live_split_where(struct emit *m, const struct ast *x, struct ast **r
 
 /* --- INSERT --- */
 
-/* Can it be computed from the values of its columns? */
+/* Can x move from the query into the script, which has only the values of x's columns? */
 static bool is_movable(const struct ast *x)
 {
 	return !ast_has(x, AST_SELECT) && !ast_has(x, AST_MATCH) && !ast_has(x, AST_DEFAULT);

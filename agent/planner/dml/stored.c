@@ -440,7 +440,7 @@ static const struct term *converted(struct emit *m, struct typed v, const struct
 {
 	v = convert_from_key(m, clock_shifts(m, column) ? v : clock_local(m, v));
 	if (!v.quotient ||
-	    v.type.base != MY_DECIMAL) /* else it keeps the digits that it does not show */
+	    v.type.base != MY_DECIMAL) /* a decimal quotient keeps its undisplayed digits */
 		v = convert_settle(m, v);
 	v = collate_parameter(m, v, column->type);
 	return stored_convert(m, convert_for_column(m, v, &column->type), t, column, row);
@@ -625,7 +625,7 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
 		else if (column->flags & MY_DEFAULT_IS_SQL)
 			put_expression(m, t, column);
 		else if (column->type.base == MY_BIT)
-			define_default(m, column); /* its text would be bytes */
+			define_default(m, column); /* put_literal() would read it as bytes */
 		else
 			put_literal(m, value_text(column->value), false, t, column, 0);
 	} else if (!(column->flags & MY_NOT_NULL)) {

@@ -17,7 +17,7 @@ static bool is_joined(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
 
-	/* SQLite's triggers have these only in a subquery. */
+	/* In a SQLite trigger, an alias, ORDER BY or LIMIT is possible only in a subquery. */
 	if (m->stored &&
 	    (ast_find(from->first, AST_ALIAS) || ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT)))
 		return true;
@@ -45,7 +45,7 @@ void update_put_guard(struct emit *m, size_t at)
 	if (!m->guard.n)
 		return;
 	struct slice condition = emit_take(m, at);
-	/* In a subquery, SQLite tests it once, before it looks for rows. */
+	/* As a subquery, the guard is evaluated once, before SQLite looks for rows. */
 	emit_put(m, condition.n ? "(SELECT " : " WHERE (SELECT ");
 	emit_slice(m, m->guard);
 	emit_put(m, condition.n ? ") AND (" : "");

@@ -93,7 +93,7 @@ static void put_from(struct emit *m, const struct ast *x, const struct view_rows
 	scope->clause = CLAUSE_FIELDS;
 }
 
-/* Else it changes a view. */
+/* Does FROM have several tables? If not, see is_joined() in update.c for why it comes here. */
 static bool has_several(const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM)->first;
@@ -219,8 +219,9 @@ static void see_assigned(struct emit *m, struct scope_table *t, const struct ast
 	c->as = term_print(m, v.term);
 }
 
-/* One statement leaves the triggers that change NEW to the stored way, which cannot count. It
- * would also set an ON UPDATE column that is assigned its old value. */
+/* Whether the UPDATE must run row by row. As one statement, it would leave triggers that change NEW
+ * to the stored triggers (rules/rules.h), which cannot count changed rows. It would also overwrite
+ * an ON UPDATE column that is assigned its old value. */
 static bool is_queued(struct emit *m, const struct ast *x, const struct changed *row)
 {
 	const struct my_table *t = row->table;
@@ -488,7 +489,7 @@ static bool hides_columns(const struct catalog *c, const struct ast *x)
 	return hides;
 }
 
-/* Can the first of two tables not be changed before the second one's rows are found? */
+/* For two targets: must the rows of both be found before either table is changed? */
 static bool is_entangled(struct emit *m, const struct ast *x, const struct update_targets *t)
 {
 	return is_limited(x) || ast_find(x, AST_WITH) ||

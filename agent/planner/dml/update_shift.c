@@ -1,11 +1,11 @@
 /* Columns that get their values in two steps.
  *
- * UPDATE t SET id = id + 1 ORDER BY id DESC: SQLite changes rows by their rowids, whatever ORDER BY
- * says, and would meet keys that are still taken. So the new ones are written far below all others
- * at first, and lifted by a second statement. Rows that keep their keys take no part in it.
+ * UPDATE t SET id = id + 1 ORDER BY id DESC: SQLite changes rows in rowid order, whatever ORDER BY
+ * says, and would collide with keys that are still in use. So the new keys are first written minus
+ * a large offset, which a second statement adds back. Keys that do not change are left alone.
  *
- * UPDATE t SET a = 1, at = at keeps a time that would else become the current one: the trigger that
- * does it (define_table.c) must see that the column changes. So it gets a blank at its end. */
+ * UPDATE t SET a = 1, at = at must keep the time of an ON UPDATE column. The trigger that sets it
+ * (define_table.c) skips only a column that changes, so a space is appended for the first step. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/update.h"
 
@@ -58,7 +58,8 @@ static void put_old(struct emit *m, const struct changed *c, uint32_t column)
 	EMIT(m, "$n.$n", c->scope.name, c->table->columns[column].name);
 }
 
-/* A BIGINT UNSIGNED may be stored as eight bytes, which get another one in front meanwhile. */
+/* A BIGINT UNSIGNED may be stored as an 8-byte blob, which is shifted by prepending a ninth
+ * byte. */
 static bool may_be_bytes(const struct changed *c, uint32_t column)
 {
 	struct my_type t = c->table->columns[column].type;

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* With LOCAL, conditions of views below count here, too. */
+/* Even with LOCAL, drover also checks the conditions of the underlying views. */
 static const char *const checks[] = {" WITH CASCADED CHECK OPTION", " WITH LOCAL CHECK OPTION"};
 
 struct slice view_option(const struct ast *create)

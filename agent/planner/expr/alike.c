@@ -78,7 +78,8 @@ static bool is_parameter(struct typed t)
 	return t.node && t.node->kind == AST_PARAM;
 }
 
-/* One date or time makes all of them such. Beside a number, a parameter is a number too. */
+/* The type in which GREATEST and LEAST compare. If one argument is a date or time, all are compared
+ * as such. Beside a number, a parameter is a number too. */
 static struct typed compared(const struct emit *m, const struct alike *a)
 {
 	struct typed moment = typed_of(MY_NULL);

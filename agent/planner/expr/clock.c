@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-/* Names of zones need no quotes inside; anything else is no zone. */
+/* Safe to put between quotes: variables.c accepts only zone names that need no escaping. */
 struct slice clock_zone(const struct emit *m)
 {
 	return m->c->session->variables->zone;
@@ -72,7 +72,7 @@ bool clock_shifts(const struct emit *m, const struct my_column *to)
 	return to->type.base == MY_TIMESTAMP && clock_has_zone(m);
 }
 
-/* The time at which the session's clock stands; 0: it goes. */
+/* The time to which SET timestamp has fixed the session's clock; 0: the clock is running. */
 static double stopped(const struct emit *m)
 {
 	struct value v;
@@ -365,7 +365,7 @@ static unsigned digits_of(const struct ast *x, struct typed t)
 	return n < 6 ? (unsigned)n : 6;
 }
 
-/* ADDTIME(x, time), SUBTIME: of a date or time it is one, of a text a text */
+/* ADDTIME(x, time), SUBTIME: a TIME or DATETIME if x is a date or time, otherwise a string. */
 static struct typed add_time(struct emit *m, const struct ast *x)
 {
 	struct typed a = clock_time(m, resolve(m, x->first));

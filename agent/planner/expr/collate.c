@@ -50,8 +50,9 @@ struct typed collate_text(const struct emit *m)
 {
 	struct typed t = typed_of(MY_VARCHAR);
 
-	/* A view has the same rows for every session. What is made of an older table's columns has
-	 * no type by which its collation could go first. */
+	/* The connection's collation is not used in a view, which must give every session the same
+	 * rows. Nor with a table that has SQLite's rules: expressions of its columns have no type
+	 * whose collation could take precedence. */
 	if (!m->plain && (!m->views || m->collation) && !m->older)
 		t.type.collation = collate_id(m, collate_connection(m));
 	t.type.legacy = emit_is_legacy(m);
@@ -62,7 +63,7 @@ struct typed collate_literal(const struct emit *m, const struct ast *x)
 {
 	struct typed t = collate_text(m);
 
-	if (x->word) { /* it goes before a literal's, and yields to a column's */
+	if (x->word) { /* a routine's variable: overrides a literal's collation, not a column's */
 		t.type.collation = collate_id(m, x->word);
 		t.coercion = 3;
 	}
@@ -74,7 +75,8 @@ static bool is_same(struct slice charset, const char *other)
 	return slice_eq(charset, slice_str(other));
 }
 
-/* Of what is calculated, the character set is not always known as MySQL has it. */
+/* Rejects a COLLATE that does not belong to the operand's character set. It is lenient with
+ * computed values, whose character set in MySQL is not always known. */
 static void check_charset(struct emit *m, const struct ast *x, struct typed t,
 			  const struct my_collation *c)
 {
@@ -241,7 +243,8 @@ bool collate_has_index(struct typed t)
 	return t.column && t.plain && t.column->flags & MY_FIRST_IN_KEY;
 }
 
-/* … by SQLite's own collation for it */
+/* Can the legacy column's index serve a comparison by SQLite's own collation? `folding`: the
+ * comparison ignores case. */
 static bool keeps_index(struct typed t, bool folding)
 {
 	return collate_has_index(t) && t.type.legacy &&
@@ -258,7 +261,8 @@ void collate_mix(struct emit *m, struct typed a, struct typed b, const char *ope
 	    !x || !y || x == y || strcmp(x->charset, y->charset) != 0 ||
 	    (a.coercion && (x->strength == STRENGTH_BIN || y->strength == STRENGTH_BIN)))
 		return;
-	/* In MySQL 8, which alone has these, CONVERT(x USING utf8mb4) has one of them, too. */
+	/* The 0900 collations exist only in MySQL 8, where CONVERT(x USING utf8mb4) has one too. So
+	 * this mix may be legal there. */
 	if (a.coercion && (!a.column || !b.column) &&
 	    (x->family == FAMILY_900 || y->family == FAMILY_900))
 		return;

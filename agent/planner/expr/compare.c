@@ -53,8 +53,9 @@ static bool is_constant(const struct ast *x)
 	return x->kind == AST_PARAM || (x->height == 0 && x->kind != AST_COLUMN);
 }
 
-/* A quotient is compared with all its digits, so 1/3*3 is not 1. But it has only those that it
- * shows beside a subquery that may have rounded its own, and beside the column of an equijoin. */
+/* Whether a quotient that is compared with `t` is first rounded to its displayed digits. Usually it
+ * is not, so 1/3*3 is not 1. The exceptions are a subquery, which may have rounded its own
+ * quotient, and the column of an equijoin. */
 static bool rounds_other(const struct emit *m, unsigned word, struct typed t)
 {
 	const struct ast *x = t.node;
@@ -160,7 +161,8 @@ static void times_as_strings(struct emit *m, struct typed *left, struct operands
 	for (uint32_t i = 0; i <= others.n; i++) {
 		struct typed t = i ? others.of[i - 1] : *left;
 		bool text = typed_is_text(t) && t.type.base != MY_JSON && !t.param;
-		bool converts = t.column && (i == 0 || others.n == 1); /* the string, to a TIME */
+		/* Beside a TIME column, the string is converted to a TIME instead. */
+		bool converts = t.column && (i == 0 || others.n == 1);
 		if (!text && !typed_is_null(t) && (t.type.base != MY_TIME || converts))
 			return;
 		string |= text;
@@ -410,7 +412,7 @@ static struct typed in(struct emit *m, const struct ast *x)
 
 /* --- IS --- */
 
-/* x IS [NOT] NULL, TRUE or FALSE. In WHERE, 0000-00-00 is NULL for a column that cannot be. */
+/* x IS [NOT] NULL, TRUE or FALSE. In WHERE, IS NULL matches 0000-00-00 in a NOT NULL column. */
 static struct typed is(struct emit *m, const struct ast *x, bool where)
 {
 	unsigned what = x->first->next->kind;
@@ -421,7 +423,7 @@ static struct typed is(struct emit *m, const struct ast *x, bool where)
 	    t.column->column->flags & MY_NOT_NULL &&
 	    (t.type.base == MY_DATE || t.type.base == MY_DATETIME))
 		return VALUE(m, typed_truth(true), "(ifnull(my_moment_number(%),0)=0)", t);
-	if (what != AST_NULL) /* SQLite takes TRUE and FALSE for columns if there are such */
+	if (what != AST_NULL) /* SQLite reads TRUE and FALSE as columns if these names exist */
 		t.term = TERM(m, "(NOT %)", t);
 	return VALUE(m, typed_truth(true), "(% IS %%)", t, negated ? "NOT " : "",
 		     what == AST_NULL	? "NULL"

@@ -48,8 +48,8 @@ static bool has_few_digits(struct typed t)
 	return t.type.base != MY_UNKNOWN && typed_digits(t) <= DIGITS_OF_REAL;
 }
 
-/* A column of 16 to 20 digits holds the real that is nearest to a fraction. The same fraction has
- * to find it again. */
+/* Is it a legacy DECIMAL column of 16 to 20 digits? It stores a fraction as the nearest double, and
+ * a comparison with the same fraction must still match. */
 static bool rounds(struct typed t)
 {
 	return typed_is_kept(t) && t.type.base == MY_DECIMAL && t.type.legacy &&
@@ -70,15 +70,17 @@ static bool stands_in(struct typed column, struct typed x)
 	       (column.type.base == MY_BIGINT && x.type.scale == 0);
 }
 
-/* May one be bytes, which SQLite puts after all numbers, and the other a real from 2^63 on? */
+/* Could one side be a large integer stored as a blob, which SQLite sorts after all numbers, and the
+ * other a double of 2^63 or more? */
 static bool may_pass(struct typed bytes, struct typed real)
 {
 	if (!typed_is_large(bytes) || real.small || real.hex || my_type_whole(real.type))
 		return false;
 	if (real.type.base == MY_DECIMAL)
 		return !has_few_digits(real);
-	/* The index serves for =, as my_number() makes the same bytes of a text. It does not find a
-	 * computed double from 2^63 on, which stands for a thousand keys. */
+	/* An indexed column compared with = is exempt, as my_number() turns a string into the same
+	 * blob. The index misses a computed double of 2^63 or more, which equals about a thousand
+	 * keys. */
 	return !(bytes.equated || real.equated) || !typed_is_kept(bytes) ||
 	       !(bytes.column->flags & (MY_FIRST_IN_KEY | MY_IN_PRIMARY)) ||
 	       (real.literal && typed_is_double(real));
@@ -103,8 +105,8 @@ static enum way way_of_keys(struct typed a, struct typed b)
 		       : AS_KEYS;
 }
 
-/* SQLite compares an integer with a real exactly. An equality keeps that, so that a key can serve
- * it. */
+/* Must the integer be rounded to a double, as in MySQL? SQLite compares the two exactly. An
+ * equality stays exact, so that it can use an index. */
 static bool rounds_beside(struct typed whole, struct typed real)
 {
 	return whole.type.base == MY_BIGINT && !whole.literal && !real.literal && !real.small &&
@@ -508,7 +510,7 @@ static const char *conversion(struct emit *m, struct typed t, struct typed with)
 	}
 }
 
-/* Does it become a number first? ENUM and SET do beside any number. */
+/* Is `t` converted to a number first? ENUM and SET are, when compared with any number. */
 static bool has_places(struct typed t, struct typed with)
 {
 	return ((typed_is_choice(t) || (t.dated && typed_is_text(t))) &&
@@ -538,7 +540,7 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 	m->warns |= typed_is_text(t) && my_type_number(with.type);
 	if (form && way >= AS_NUMBERS && way <= AS_ORDERED && !(m->strict && is_short_bytes(m, t)))
 		v = convert_from_bytes(m, v);
-	/* It keeps all digits of a number, and does not read '09:30:00' as a time. */
+	/* my_as_decimal() keeps all digits, and does not read '09:30:00' as a time. */
 	if (typed_is_text(t) && with.keyed && with.type.length - with.type.scale < 35 && !m->plain)
 		v.term = TERM(m, m->strict ? "my_as_decimal(%,65,30,1)" : "my_as_decimal(%,65,30)",
 			      v);
@@ -600,7 +602,7 @@ struct typed compare_side(struct emit *m, struct typed t, struct typed with)
 	if (x->kind == AST_INTEGER && with.column && with.column->flags & MY_FREE && !with.way &&
 	    !typed_is_long(with)) {
 		t = VALUE(m, typed_of(MY_BIGINT), "%",
-			  x->text); /* also a large one is SQLite's number there */
+			  x->text); /* SQLite's rules: even a large one is no blob */
 		t.small = true;
 		return t;
 	}

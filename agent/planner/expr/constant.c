@@ -110,7 +110,7 @@ struct typed constant_negative(struct emit *m, const struct ast *x)
 	struct slice s = digits_of(m, x);
 	struct typed t = number(m, x, s);
 
-	if (t.type.is_unsigned) { /* only the smallest integer is still one */
+	if (t.type.is_unsigned) { /* of these, only 2^63 is still a BIGINT when negated */
 		t.digits = beyond(s, "9223372036854775808");
 		t.type.base = t.digits ? MY_DECIMAL : MY_BIGINT;
 		t.type.is_unsigned = false;

@@ -139,7 +139,7 @@ struct typed convert_to_number(struct emit *m, struct typed t)
 	return r;
 }
 
-/* All digits of the value, and at least those of its type, which adding a zero gives it. */
+/* A decimal as a string with all its digits, and at least its type's scale: adding 0.00 pads it. */
 static const struct term *open_text(struct emit *m, struct typed t)
 {
 	const struct term *text = TERM(m, "my_fixed(my_add(%,my_fixed(0,%)))", t, t.type.scale);

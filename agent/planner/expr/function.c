@@ -125,7 +125,7 @@ static bool follows_assignments(struct emit *m, const struct catalog *c, const s
 	       called_any(m, c, x, is_assigned, m);
 }
 
-/* Would one call before the statement do? */
+/* Is it enough to call the function once, before the statement runs? */
 static bool is_once(struct emit *m, const struct catalog *c, const struct ast *x,
 		    const struct ast *create)
 {

@@ -53,10 +53,10 @@ bool function_is_random(const struct ast *x)
 /* What a name of the function stands for: a column of `row`, or a value. */
 struct body_var {
 	const struct body_var *outer;
-	struct slice name, row; /* row.p NULL: … */
+	struct slice name, row; /* row.p NULL: it stands for `value` */
 	const struct ast *value, *type;
 	bool unset;	/* it is NULL, since nothing was put into it */
-	unsigned *uses; /* of the value; NULL: nobody counts */
+	unsigned *uses; /* counts the uses of the value; may be NULL */
 	bool ended;	/* its block has ended, so the name is no variable */
 };
 
@@ -64,7 +64,7 @@ struct body_var {
 struct rest {
 	const struct ast *next;
 	const struct rest *outer;
-	const struct ast *not_found; /* the block's handler of that: its DECLARE */
+	const struct ast *not_found; /* the DECLARE of the block's NOT FOUND handler */
 	bool ends_block;
 	const struct body_var *before; /* the names at the start of that block */
 };
@@ -74,9 +74,9 @@ struct turning {
 	const struct ast *call, *create;
 	const struct definition *definition;
 	unsigned parts;
-	unsigned queries; /* around the node that is being copied */
-	bool copies;	  /* there are no rows */
-	bool strict;	  /* the function's sql_mode */
+	unsigned queries; /* number of queries around the node that is being copied */
+	bool copies;	  /* variables are copied values, not columns of a row */
+	bool strict;	  /* the function's sql_mode is strict */
 };
 
 /* The value as a variable of this name and type has it. */
@@ -146,7 +146,7 @@ static struct ast *use(struct turning *a, const struct body_var *k)
 	return new;
 }
 
-/* Copies a part of the body. All of it stands where the call does. */
+/* Copies a part of the body, replacing variables. All nodes get the call's position in the text. */
 static struct ast *copy(struct turning *a, const struct ast *x, const struct body_var *names)
 {
 	const struct body_var *k = x->kind == AST_COLUMN && !x->first ? find(names, x->text) : NULL;
@@ -155,7 +155,7 @@ static struct ast *copy(struct turning *a, const struct ast *x, const struct bod
 	if (k)
 		return use(a, k);
 	if (x->kind == AST_WITH && names)
-		return NULL; /* its queries do not see the rows around them */
+		return NULL; /* a CTE cannot see the rows that hold the variables */
 	if (x->kind == AST_LIMIT && ast_find(x, AST_COLUMN))
 		return NULL; /* nor does a LIMIT */
 	if (x->kind == AST_COLUMN && !a->queries) {
@@ -378,7 +378,7 @@ static struct ast *if_found(struct turning *a, const struct ast *x, struct ast *
 	return node(a->m, AST_CASE, a->call, when);
 }
 
-/* Does it name one of those before `end`? */
+/* Does x use a variable that was added to `names` since `end`? */
 static bool names_any(const struct ast *x, const struct body_var *names, const struct body_var *end)
 {
 	bool any = x->kind == AST_COLUMN && find(names, x->text) != find(end, x->text);
@@ -388,7 +388,8 @@ static bool names_any(const struct ast *x, const struct body_var *names, const s
 	return any;
 }
 
-/* The handler's statement, and what follows it. Its own queries would have other handlers. */
+/* The expression for the NOT FOUND handler and the statements after it. NULL if the handler has a
+ * query, to which other handlers would apply. */
 static struct ast *handled(struct turning *a, const struct rest *block, const struct rest *rest,
 			   const struct body_var *names)
 {

@@ -363,7 +363,7 @@ void lift_compared(struct emit *m, const struct ast *x)
 		if (!lift_is(value))
 			continue;
 		struct lift wanted = m->c->lifting->lifts[value->number];
-		/* The others of a list have a say in how it is compared. */
+		/* Lift a list only as a whole: its other items affect how it is compared. */
 		wanted.use = all && emit_ok(m) ? use_beside(column, wanted.binary) : LIFT_PINNED;
 		wanted.any_letters = is_utf8mb4(column.type) && is_utf8mb4(collate_text(m).type);
 		decide(m, value, wanted);

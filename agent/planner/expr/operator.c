@@ -70,7 +70,8 @@ static bool is_natural(struct typed t)
 	return t.type.is_unsigned || t.type.base == MY_BIT || t.type.base == MY_YEAR;
 }
 
-/* A double with so many digits behind the point as the one that has more; most have all. */
+/* The type of DOUBLE arithmetic. It has the larger scale of the operands if both have a fixed one;
+ * most doubles have none. */
 static struct typed calculated_double(const struct emit *m, unsigned word, struct typed a,
 				      struct typed b)
 {
@@ -281,7 +282,7 @@ static bool is_sum(const struct ast *x)
 	       x->first->kind != AST_INTERVAL && x->first->next->kind != AST_INTERVAL;
 }
 
-/* a + b - c + …: one call, since SQLite's parser takes few in each other. */
+/* a + b - c + … as one call, since SQLite's parser limits how deeply calls can nest. */
 static struct typed total(struct emit *m, const struct ast *x)
 {
 	const struct ast *sums[SUM_PARTS_MAX], *first = x;

@@ -244,7 +244,7 @@ struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type wi
 	return t;
 }
 
-/* It is a number, or bytes. */
+/* For a parameter that is compared with a string, but is bound as a number or a blob. */
 static struct typed beside_text(struct emit *m, const struct param *p, struct typed t)
 {
 	unsigned type = p->type & 0xff;
@@ -354,8 +354,9 @@ static struct typed as_date(struct emit *m, struct typed t, struct typed date)
 	return typed_with(date, clock_as(m, clock_argument(m, t, false), date.type));
 }
 
-/* A time of day is not lost beside a DATE. What a write assigns can stay a string, which its column
- * converts, so that the plan serves all values. */
+/* A string parameter beside a date in IF, CASE or COALESCE: it keeps its time of day, even beside a
+ * DATE. In a value that a write assigns it stays a string, which the column converts, so that the
+ * plan can be cached. */
 static struct typed chosen_date(struct emit *m, struct typed t, struct typed with)
 {
 	struct typed date = typed_result(with);

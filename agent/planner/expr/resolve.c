@@ -208,7 +208,7 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	return cast_to(m, t, type);
 }
 
-/* What is written in one way only. */
+/* Is the node written the same way with and without m->plain? Others go through define_plain(). */
 static bool is_plain(const struct emit *m, const struct ast *x)
 {
 	const struct ast *row = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;

@@ -288,7 +288,7 @@ static const struct scope_column *ambiguous(struct emit *m, const struct scope *
 	return NULL;
 }
 
-/* Without mysql_compat, columns of two tables pass for one if they have the same name. */
+/* Are a and b different columns? Without mysql_compat, only their names count, not their tables. */
 static bool are_two_columns(struct emit *m, const struct scope *s, const struct ast *a,
 			    const struct ast *b)
 {
@@ -516,7 +516,8 @@ static void unknown(struct emit *m, const struct ast *column)
 const struct scope_column *scope_local(const struct emit *m, const struct ast *name,
 				       const struct scope_table **ret_table)
 {
-	/* Neither a view nor a stored function (function_body.c) sees them. */
+	/* A trigger's variables are not visible in a view or an inlined function
+	 * (function_body.c). */
 	bool is_outside = m->views || name->flags & AST_F_LOCAL;
 
 	for (const struct scope_table *t = is_outside ? NULL : m->locals; t; t = t->next) {

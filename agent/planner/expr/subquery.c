@@ -49,7 +49,8 @@ static bool has_outer_aggregate(const struct ast *query)
 	       ast_find(query, AST_ITEMS)->first->kind != AST_STAR;
 }
 
-/* If its aggregates turn out to be an outer query's, it can have different rows after all. */
+/* Can a query with aggregates return several different rows? It can if the aggregates turn out to
+ * belong to an outer query. */
 static bool may_repeat(const struct ast *query)
 {
 	if (query->kind != AST_SELECT || query->flags & AST_F_DISTINCT ||

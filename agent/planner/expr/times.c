@@ -25,7 +25,7 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 
 	if (typed_is_text(t))
 		collate_copy(&t, collate_text(m));
-	if (typed_is_text(from)) /* only a TIME is one: '10:11:12' is a day in 2010 */
+	if (typed_is_text(from)) /* a string is a date here: '10:11:12' is a day in 2010 */
 		from.term = TERM(m, "my_as_date(%)", from);
 	/* my_date_add misplaces the digits of a longer fraction. */
 	if (unit == W_SECOND && (digits < 0 || digits == 6) && emit_is_revised(m))

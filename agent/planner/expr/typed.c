@@ -96,7 +96,7 @@ bool typed_is_kept(struct typed t)
 	return c && c->column && !(c->table && c->table->is_view);
 }
 
-/* These two are marked by their length, which stays with a column of a subquery. */
+/* This type and the next are recognized by their length, which a subquery's column preserves. */
 struct typed typed_any_number(void)
 {
 	struct typed t = typed_of(MY_UNKNOWN);
@@ -226,7 +226,7 @@ struct typed typed_common(struct typed a, struct typed b)
 		t = b;
 	else if (typed_is_null(b))
 		t = a;
-	else if (a.param && typed_is_text(b)) /* among texts, whatever it is will be one */
+	else if (a.param && typed_is_text(b)) /* a parameter beside a string becomes a string */
 		t = b;
 	else if (b.param && typed_is_text(a))
 		t = a;
@@ -278,7 +278,7 @@ struct typed typed_result(struct typed t)
 		t.type.is_unsigned = true;
 		t.type.length = length;
 	}
-	if (typed_is_choice(t)) { /* only a column has places */
+	if (typed_is_choice(t)) { /* only a column has ENUM or SET positions */
 		t.type.length = emit_values_length(t.type);
 		t.type.base = MY_VARCHAR;
 		t.type.values_n = 0;

@@ -30,7 +30,7 @@ static bool is_global(const struct ast *x)
 	return x->kind == AST_SYSTEM && x->word == W_GLOBAL;
 }
 
-/* Where rows change, the client is told the id instead: IDS_TOLD. */
+/* Is LAST_INSERT_ID(x) treated like an assigned variable? A write reports it instead: IDS_TOLD. */
 static bool is_statement_of_ids(const struct emit *m)
 {
 	return m->d->kind != PLAN_WRITE;
@@ -261,7 +261,8 @@ static struct typed in_trigger(struct emit *m, const struct ast *variable, const
 	return VALUE(m, t, "my_variable(%,%)", name, t);
 }
 
-/* In a join, SQLite tests a condition as soon as it has the tables that the condition names. */
+/* The slot number, as an expression that depends on every table of a join. SQLite tests a condition
+ * as soon as it has the tables that it names, so it would not test it for each joined row. */
 static const struct term *place_for_each_row(struct emit *m, uint32_t place)
 {
 	const struct scope *s = m->scope;

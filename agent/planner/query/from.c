@@ -300,7 +300,7 @@ static bool is_named(const struct ast *using, struct slice name)
 	return false;
 }
 
-/* Adds those that are not seen yet. */
+/* Appends p's visible columns to `seen`, except those merged into its first `common` entries. */
 static void see_others(struct scope_seen *seen, uint32_t common, uint32_t *n,
 		       const struct from_part *p)
 {

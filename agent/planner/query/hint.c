@@ -87,7 +87,7 @@ const struct term *hint_unless_dense(struct emit *m, struct base c, const struct
 struct choice {
 	struct reach keys[HINT_KEYS_MAX];
 	uint32_t n;
-	bool unique;  /* a key is */
+	bool unique;  /* some key finds at most one row for each value */
 	bool ordered; /* one of `keys` has its rows in the order of ORDER BY */
 };
 

@@ -332,8 +332,8 @@ static bool has_rivals(const struct bounds *b, struct base c, const struct my_ke
 	return false;
 }
 
-/* Each value that begins among the wanted rows must come with all of its own, hence twice as many.
- */
+/* For ORDER BY an ENUM with LIMIT: reads up to `rows` rows of each value, in order. The last value
+ * that is needed must contribute all of those, hence the total limit of twice `rows`. */
 static const struct term *by_choice(struct select *s, const struct bounds *b, struct base c,
 				    const struct term *test, const struct term *rows)
 {
@@ -346,7 +346,7 @@ static const struct term *by_choice(struct select *s, const struct bounds *b, st
 	if (!has_one_table(s) || t.legacy || t.values_n > CHOICES_MAX)
 		return NULL;
 	for (uint32_t i = 0; i < t.values_n; i++)
-		if (t.values[i].n == 0) /* it would be listed twice */
+		if (t.values[i].n == 0) /* '' would be listed twice */
 			return NULL;
 	bool rivals = has_rivals(b, c, key);
 	if (rivals && order->first->next &&
@@ -390,7 +390,8 @@ static const struct term *by_local_time(struct select *s, struct base c, const s
 	const struct ast *from = ast_find(s->x, AST_FROM), *by = ast_find(s->x, AST_ORDER)->first;
 	struct emit *m = s->m;
 
-	/* Only an item is sorted by its local time. A view may have anything in it. */
+	/* Only a select item is sorted by its local time. Views are excluded: they may be any
+	 * query. */
 	if (first_meant(s, by->first) == by->first)
 		return NULL;
 	for (const struct scope_table *t = s->scope.tables; t; t = t->next)

@@ -89,7 +89,7 @@ static const struct term *with_clause(struct emit *m, const struct ast *with, bo
 		if (recursive)
 			m->ctes = c;
 		c->recursive = recursive && queries_uses(c->query, c->name);
-		/* In SQLite it would steer the recursion itself. */
+		/* In SQLite, ORDER BY would control the order of the recursion itself. */
 		if (c->recursive && ast_find(c->query, AST_ORDER))
 			emit_uncovered(m);
 		const struct term *query =
@@ -278,7 +278,7 @@ const struct term *queries_resolve(struct emit *m, const struct ast *x,
 
 /* --- a statement --- */
 
-/* Behind a UNION, it may have been read as a clause of the last part. */
+/* Finds a trailing clause. After a UNION, the parser may have attached it to the last SELECT. */
 static const struct ast *last_clause(const struct ast *x, enum ast_kind kind)
 {
 	const struct ast *found = ast_find(x, kind), *last = NULL;

@@ -85,7 +85,7 @@ static const struct term *side(struct emit *m, const struct range_key *k, const 
 	return is_steady(m, x) ? spelling_side(m, resolve_raw(m, x), k->typed) : NULL;
 }
 
-/* What a bound begins with is within it, so a space ends the upper one. */
+/* The walk treats a bound as a prefix. A space after the upper one excludes most longer strings. */
 static const struct term *bound(struct emit *m, const struct term *value, bool most)
 {
 	return value ? TERM(m, most ? "%||' '" : "%||''", value) : NULL;
@@ -200,7 +200,7 @@ struct range_bounds range_bounds_of(struct emit *m, const struct range_key *k, c
 			return none;
 		struct range_bounds b = {.least = bound(m, side(m, k, x->first->next), false),
 					 .most = bound(m, side(m, k, x->first->next->next), true)};
-		return b.least && b.most ? b : none; /* one number makes numbers of all */
+		return b.least && b.most ? b : none; /* one number makes both numeric */
 	}
 	case S_EQ:
 	case S_LT:
@@ -316,14 +316,15 @@ const struct term *range_where(struct emit *m, struct scope *scope, const struct
 	return all;
 }
 
-/* It is NULL where LIKE is, so that it may stand anywhere in a condition. */
+/* The result is NULL whenever LIKE is, so that it may stand anywhere in a condition. */
 const struct term *range_like(struct emit *m, const struct ast *x)
 {
 	struct range_key k;
 
 	if (!scope_in_condition(m) || !range_key_of(m, x->first, &k))
 		return NULL;
-	/* Only a literal is known not to begin with %, for which the walk has all rows. */
+	/* Only a literal is known not to begin with %, which would make the walk return all
+	 * rows. */
 	if (x->first->next->kind != AST_TEXT && m->scope->where &&
 	    range_is_served(m, m->scope->where, NULL))
 		return NULL;

@@ -11,7 +11,7 @@
 #include "agent/planner/query/narrow.h"
 #include "agent/planner/query/semijoin.h"
 
-#define SORTED_MAX 1000 /* their items are resolved twice; they may nest */
+#define SORTED_MAX 1000 /* presorted() calls: each resolves its items twice; they may nest */
 
 bool select_has_window(const struct ast *x)
 {
@@ -34,7 +34,7 @@ bool select_aggregates(const struct ast *x)
 {
 	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY)
 		return false;
-	if (x->kind == AST_OVER) { /* its own call is none */
+	if (x->kind == AST_OVER) { /* a window function is no aggregate, but may contain some */
 		if (x->first->next && select_aggregates(x->first->next))
 			return true;
 		x = x->first;
@@ -136,9 +136,9 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 	s->scope.grouped = NULL;
 	s->scope.allows_aggregates = false;
 	s->scope.clause = CLAUSE_WHERE;
-	if (!skips) /* it would count the locked rows among the first ones */
+	if (!skips) /* first.h would count the locked rows among the first ones */
 		s->first = first_of_select(s);
-	/* Warnings of the items do not keep WHERE from being evaluated again; those of ON may. */
+	/* Only warnings from ON, not those from select items, forbid evaluating WHERE twice. */
 	bool warns = m->warns;
 	m->warns = false;
 	const struct term *all =

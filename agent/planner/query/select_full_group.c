@@ -88,8 +88,8 @@ static bool is_key(const struct dependencies *d, const struct scope_table *t,
 	return false;
 }
 
-/* The table's rows are as many as the groups if all columns of a unique key are keys of GROUP BY or
- * derived from them. An equality excludes NULL, which a unique key may have several times. */
+/* Each group has one row of the table if all columns of a unique key are in GROUP BY or derived
+ * from it. NULLs can repeat in a unique key, so they must be excluded, as an equality does. */
 static bool depends_on_keys(const struct dependencies *d, const struct scope_table *t,
 			    const struct scope_column *c)
 {

@@ -1,7 +1,7 @@
-/* What a subquery takes from the query around it, where SQLite would not let it.
+/* References from a subquery to its outer query, in places where SQLite does not allow them.
  *
- * SQLite's ORDER BY and GROUP BY do not see outer columns, and its conditions have no functions of
- * the outer query's groups. Its lists of items have both. */
+ * In SQLite, a subquery's ORDER BY and GROUP BY cannot use outer columns, and its conditions cannot
+ * use the outer query's aggregates. Its select list can use both. */
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/expr/variable.h"
@@ -181,7 +181,7 @@ static struct ast *copy(struct emit *m, const struct ast *x)
 	return all;
 }
 
-/* The key becomes an item, and is named by its place. */
+/* Adds the sort key as a hidden select item, and makes `by` refer to it by position. */
 static void move_key(struct select *s, struct ast *by, const struct ast *key, bool order)
 {
 	struct emit *m = s->m;
@@ -189,13 +189,13 @@ static void move_key(struct select *s, struct ast *by, const struct ast *key, bo
 
 	if (!number)
 		return;
-	if (key->kind == AST_COLUMN) { /* the same for all rows */
+	if (key->kind == AST_COLUMN) { /* an outer column is constant here */
 		number->kind = AST_NULL;
 		by->first = number;
 		return;
 	}
 	if (s->x->flags & AST_F_DISTINCT || s->wish.rolled)
-		return; /* one more item would make other rows */
+		return; /* an extra item would change the resulting rows */
 	s->scope.clause = order ? CLAUSE_ORDER : CLAUSE_GROUP;
 	select_add_key(s, key, resolve_sorted(m, key).term);
 	s->scope.clause = CLAUSE_FIELDS;

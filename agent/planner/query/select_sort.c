@@ -52,7 +52,7 @@ static bool sorts_as_number(struct my_type t)
 	return t.base == MY_ENUM || t.base == MY_SET || t.base == MY_TIME;
 }
 
-/* What is sorted by another value than it shows. */
+/* Does item i need a sort key that differs from the value that it returns? */
 static bool sorts_apart(const struct select *s, uint32_t i)
 {
 	return sorts_as_number(s->items[i].type) || s->items[i].type.base == MY_JSON ||
@@ -71,7 +71,7 @@ const struct ast *sort_written(const struct select *s, const struct ast *x)
 		       : x;
 }
 
-/* Sorts by a column of a UNION. SQLite numbers those that repeat a name. */
+/* Sorts by a column of a UNION. SQLite renames columns with duplicate names to name:1, name:2 … */
 static const struct term *by_united(struct select *s, uint32_t i)
 {
 	struct emit *m = s->m;

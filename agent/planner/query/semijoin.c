@@ -9,7 +9,7 @@ static const struct term *key_of(struct emit *m, struct base c)
 	return collate_sorted(m, resolve_column(m, c.table, c.column)).term;
 }
 
-/* Are their values equal just if their keys are? */
+/* Are the two columns' values equal exactly when their index keys are? */
 static bool are_alike(struct base a, struct base b)
 {
 	if (!bounds_sorts(a) || !bounds_sorts(b))
@@ -24,8 +24,7 @@ static bool is_indexed(struct base c)
 	return bounds_ordering(&(struct bounds){0}, c);
 }
 
-/* A column by which a key finds the rows, of those that are compared in this way or a closer one.
- */
+/* The first indexed column with a bound at least as tight as `kind`: equality, list, or range. */
 static struct base searched_by(const struct bounds *b, unsigned kind)
 {
 	for (uint32_t i = 0; i < b->n; i++)

@@ -102,7 +102,7 @@ static void choice(struct code_builder *a, const struct ast *x)
 		uint32_t test = a->c->steps_n;
 		struct code_step *s = making_add(a, CODE_UNLESS, when->first);
 		s->with = with ? with->first : NULL;
-		s->after = last; /* the one before, as long as the end is not known */
+		s->after = last; /* links the tests, until the end is known and filled in below */
 		last = test;
 		list(a, when->first->next->first);
 		struct code_step *leave = making_add(a, CODE_JUMP, NULL);
@@ -382,7 +382,7 @@ static void *room(struct code_builder *a, uint32_t n, size_t size)
 	return p;
 }
 
-/* More than enough: each step and each declaration comes from a part of its own. */
+/* The number of nodes in x. It bounds the steps and declarations, as each has a node of its own. */
 static uint32_t count(const struct ast *x)
 {
 	uint32_t n = 1;

@@ -90,7 +90,7 @@ static void cursor(struct code_builder *a, const struct ast *x, uint32_t first)
 	making_declare(a, CODE_CURSOR, x->first->first->text, first)->x = x->first->next;
 }
 
-/* Five digits or capitals; those of success are none. */
+/* A SQLSTATE must be five digits or capital letters, and not of class 00 (success). */
 void making_check_state(struct code_builder *a, struct slice state)
 {
 	bool good = state.n == 5 && memcmp(state.p, "00", 2) != 0;

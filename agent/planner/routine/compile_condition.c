@@ -32,7 +32,7 @@ const struct term *compile_resume(struct emit *m)
 
 /* --- choosing a handler --- */
 
-/* The new condition has registers after those of the handlers. */
+/* An item of the condition that was just raised. Its registers follow those of the handlers. */
 static const struct term *raised(struct emit *m, enum item item)
 {
 	const struct code *c = &m->compiling->routine->code;
@@ -40,7 +40,8 @@ static const struct term *raised(struct emit *m, enum item item)
 	return TERM(m, "my_register(%)", register_of(c, c->handlers + c->handlers_n, item));
 }
 
-/* The effect of filling them, with the numbers that clients get. */
+/* An expression that saves the raised condition in its registers, with the error number and
+ * SQLSTATE that clients get. */
 static const struct term *take_condition(struct emit *m)
 {
 	static const char *const items[ITEMS] = {"after", "number", "sqlstate", "message"};

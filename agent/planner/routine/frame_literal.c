@@ -200,7 +200,7 @@ static void name_items(const struct routine_frame *f, struct ast *items, struct 
 	}
 }
 
-/* Also with a plus sign, which means nothing. */
+/* Is x a routine's variable or a record's field? A unary plus is ignored. */
 static bool is_variable(const struct routine_frame *f, const struct ast *x)
 {
 	uint32_t place;

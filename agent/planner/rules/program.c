@@ -345,7 +345,7 @@ static void put_write(struct rule_program *p, const struct ast *x)
 
 static void put_statement(struct rule_program *p, const struct ast *x);
 
-/* Returns a guard that is false, also if an earlier row has set it. */
+/* Returns a new guard. It is always reset to false, since an earlier row may have set it. */
 static struct rule_guard new_guard(struct rule_program *p)
 {
 	struct rule_guard g = {.outer = p->guard, .number = p->registers_n++};

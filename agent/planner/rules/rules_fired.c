@@ -47,7 +47,8 @@ void rules_check_replica(struct emit *m)
 	}
 }
 
-/* Not if SQLite's own ALTER TABLE has renamed the table since. */
+/* Can the statement run this trigger itself, in place of the stored one? Not if SQLite's own ALTER
+ * TABLE has renamed the table since, as the trigger's condition then no longer matches. */
 static bool is_replaceable(struct emit *m, const struct my_table *t,
 			   const struct catalog_trigger *trigger, enum word event)
 {

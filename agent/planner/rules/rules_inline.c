@@ -37,7 +37,7 @@ void rules_update(struct emit *m, const struct changed *c)
 
 	if (!program_init(&p, m, t, slice_str(" "), c->scope.name, c->scope.name))
 		return;
-	/* It names the row, or SQLite would evaluate it only once. */
+	/* The subquery must depend on the row, or SQLite would evaluate it only once. */
 	EMIT(m, " WHERE CASE WHEN typeof($s)='' THEN 0", p.old.columns[0].as);
 	if (steps_update(&p, c->values, c->nullable))
 		steps_check(&p);

@@ -133,7 +133,7 @@ static void constraint(struct schema_rows *r, const struct catalog_table *t, str
 	schema_word(r, enforced ? "YES" : "NO");
 }
 
-/* A name that no column has: clients drop a constraint by what they read here. */
+/* The name of a column's CHECK. Clients drop constraints by it, so it differs from the column's. */
 static struct slice check_name(const struct schema_rows *r, const struct my_table *t,
 			       const struct my_column *c)
 {

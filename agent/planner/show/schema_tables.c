@@ -17,7 +17,7 @@ static void note_read(struct schema_rows *r)
 	r->m->d->names_tables |= slice_is(r->database, r->m->c->session->database);
 }
 
-/* An estimate that costs two look-ups: rows are numbered from the first one on. */
+/* Estimates the row count in two look-ups, assuming that rowids are consecutive. */
 static void put_count(struct schema_rows *r, const struct catalog_table *t)
 {
 	struct emit *m = r->m;

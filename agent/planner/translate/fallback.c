@@ -89,7 +89,7 @@ static bool omits_parent_key(const struct ast *x)
 	return false;
 }
 
-/* Of names and of the structure of queries. */
+/* Is the error one of MySQL's restrictions on names or query structure, which SQLite lacks? */
 static bool restricts_query(const struct err_detail *error)
 {
 	unsigned number = error->number;
@@ -114,7 +114,7 @@ static bool is_restriction(const struct ast *x, const struct err_detail *error,
 	case AST_INSERT:
 	case AST_UPDATE:
 	case AST_DELETE:
-		/* SQLite does not see a change when it is prepared, so it could not reject it. */
+		/* At PREPARE a write is not sent to SQLite, which so could not reject it. */
 		if (c->session->describes)
 			return number == 1054 && has_sqlite_name(x);
 		return restricts_query(error) ||

@@ -148,8 +148,9 @@ static void savepoint(struct rewrite *r)
 	r->is_mysql = true;
 }
 
-/* MySQL's names of indexes are unique in a table. NULL: none has such a key, or SQLite knows an
- * index by this very name. *ret_several: another one has, too. */
+/* Finds the table that has a key of this name; in MySQL it is unique only within a table. NULL:
+ * there is none, or SQLite has an index of exactly this name. *ret_several: several tables
+ * match. */
 static const struct my_table *table_of_key(struct rewrite *r, const char *name, bool *ret_several)
 {
 	const struct catalog *c = rewrite_catalog(r);

@@ -175,8 +175,8 @@ static void cast_becomes(struct translation *t, size_t at, const char *function)
 	b->len += n - was;
 }
 
-/* SQLite takes every name as a type, and would make a number of all that is cast to one of these.
- * Call at the AS. */
+/* Translates MySQL's types in a CAST. SQLite accepts any name as a type, and would convert the
+ * value to a number for these. Call at the AS. */
 static void put_cast_type(struct translation *t, size_t at)
 {
 	static const char *const functions[] = {"date", "time", "datetime", "json"};

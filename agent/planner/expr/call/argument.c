@@ -33,7 +33,7 @@ struct typed argument_require_date(struct emit *m, struct typed t)
 
 struct typed argument_number(struct emit *m, struct typed t)
 {
-	/* Their numbers are not the ones that their strings begin with. */
+	/* The numeric value of a hex literal, ENUM, SET or date is not that of its string. */
 	if (t.hex || typed_is_choice(t) || my_type_moment(t.type))
 		return convert_to_number(m, t);
 	return convert_from_bytes(m, t);
@@ -114,7 +114,7 @@ bool argument_counts(const struct ast *call, unsigned place)
 	return false;
 }
 
-/* Of a literal, those that it is written with. */
+/* The number of fractional digits with which a literal is written. */
 static size_t written_digits(struct slice text)
 {
 	const uint8_t *point = text.n ? memrchr(text.p, '.', text.n) : NULL;

@@ -205,7 +205,8 @@ static const struct call_mapping calls[] = {
 	{"BIT_XOR", "my_bit_xor_all", UNSIGNED, AS_BITS, 1, 1},
 };
 
-/* MySQL 8's. Users of MariaDB have stored functions of these names, which go first. */
+/* Functions of MySQL 8. MariaDB users have stored functions of these names, which take
+ * precedence. */
 static const struct call_mapping newer_calls[] = {
 	{"UUID_TO_BIN", "my_uuid_to_bin", MY_VARBINARY, AS_TEXT, 1, 2},
 	{"BIN_TO_UUID", "my_bin_to_uuid", MY_VARCHAR, AS_TEXT, 1, 2},

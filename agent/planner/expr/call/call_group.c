@@ -12,7 +12,7 @@
 #define CONCAT_BYTES 1048576 /* group_concat_max_len, unless it is set */
 #define KEYS_MAX 8 /* of ORDER BY in GROUP_CONCAT, as functions/aggregate/group.c has them */
 
-/* A double with as many digits as x has, if that is known. */
+/* The type DOUBLE, with the scale of x if that is known. */
 static struct typed deviating(struct typed x)
 {
 	struct typed t = typed_of(MY_DOUBLE);
@@ -81,7 +81,7 @@ static struct typed sum(struct emit *m, const struct ast *x, bool average)
 		     (digits + DIGITS_GROUP - 1) / DIGITS_GROUP * DIGITS_GROUP, outer_tie(m));
 }
 
-/* Of decimals that may be strings, the keys are compared. */
+/* Long decimals may be strings, so they are compared by their sort keys (my_key). */
 struct typed group_extreme(struct emit *m, const struct ast *x, const struct term *over)
 {
 	struct typed t = parameter_passed(m, resolve_raw(m, x->first));
@@ -103,7 +103,7 @@ struct typed group_extreme(struct emit *m, const struct ast *x, const struct ter
 	}
 	t.not_null = t.keyed = false;
 	t = VALUE(m, typed_result(t), "%(%)%", call_is(x, "MIN") ? "min" : "max", t, over);
-	t.utc = utc; /* converted afterwards, so that an index finds it */
+	t.utc = utc; /* converted after MIN or MAX, so that an index can be used */
 	t = clock_local(m, t);
 	return keyed ? VALUE(m, t, "my_exact(%)", t) : over ? convert_mark(m, t) : t;
 }

@@ -20,7 +20,8 @@ static uint64_t count_at(const struct ast *call, unsigned place)
 struct call_lengths {
 	uint32_t of[4], n;
 	uint64_t sum;
-	/* How firmly the firmest one holds to being bytes, and to being letters; 0: none is. */
+	/* The highest collation precedence among the binary arguments, and among the text
+	 * arguments: 1 for a literal, more for lower coercibility; 0: there is no such argument. */
 	uint8_t bytes, letters;
 };
 
@@ -117,7 +118,8 @@ struct typed call_length(struct emit *m, const struct ast *x, struct operands ar
 	t.type.base = MY_VARBINARY;
 	t.type.collation = COLLATION_BINARY;
 	t.coercion = (uint8_t)(LITERAL + 1 - l.bytes);
-	/* CONCAT('a', CHAR(10)) stays SQLite's text: its own tables store what they are given. */
+	/* CONCAT('a', CHAR(10)) stays TEXT: SQLite-dialect tables would store a blob
+	 * unconverted. */
 	if (t.coercion < LITERAL || !(l.letters || m->older || emit_is_legacy(m)))
 		t.term = TERM(m, "CAST(% AS BLOB)", t);
 	return t;

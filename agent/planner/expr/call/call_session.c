@@ -78,7 +78,8 @@ static struct typed account_of(struct emit *m, const char *account)
 	return text_of(m, text);
 }
 
-/* In a trigger. Other protocols have their account and the number 0. */
+/* In a trigger: the user or connection id of the client that writes. Clients of other protocols
+ * have their account, and the id 0. */
 static struct typed of_writer(struct emit *m, bool connection)
 {
 	return typed_with(typed_of(connection ? MY_BIGINT : MY_VARCHAR),

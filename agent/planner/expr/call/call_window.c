@@ -122,7 +122,7 @@ static const struct term *frame(struct emit *m, const struct ast *x, unsigned sc
 		    bound(m, x->first->next, scale));
 }
 
-/* Does the frame reach from one value to another? SQLite then wants to calculate with them. */
+/* Is it a RANGE frame with an offset? SQLite then does arithmetic on the ORDER BY key. */
 static bool calculates(const struct ast *frame)
 {
 	for (const struct ast *x = frame && frame->word == W_RANGE ? frame->first : NULL; x;
@@ -185,7 +185,8 @@ static const struct term *partition_of(struct emit *m, const struct ast *window)
 	return by ? TERM(m, "% PARTITION BY %", name, call_arguments(m, by, resolve_sorted)) : name;
 }
 
-/* A frame that calculates needs the keys in another form than its base has them. */
+/* The window, or the named window that it extends, that has the ORDER BY. A RANGE frame with an
+ * offset needs those keys in another form than the named window has them. */
 static const struct ast *ordering_base(struct emit *m, const struct ast *window)
 {
 	const struct ast *base = m->scope && m->scope->select ? window : NULL;
