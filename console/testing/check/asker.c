@@ -42,7 +42,7 @@ void asker_free(struct asker *a)
 {
 	if (!a)
 		return;
-	/* First the client, because that ends a request that ^C has left. */
+	/* Free the client first: that ends any request that is still pending after ^C. */
 	client_free(a->client);
 	caller_free(a->caller);
 	buf_done(&a->body);

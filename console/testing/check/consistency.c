@@ -91,7 +91,7 @@ static void choose_nodes(struct consistency *c, const struct cluster_view *view)
 		c->nodes[c->nodes_n++] = partial[i];
 }
 
-/* Names namespaces that a run has left because it was killed. */
+/* Reports on stderr the namespaces that killed runs have left behind. */
 static void tell_left(struct consistency *c)
 {
 	uint64_t now_s = clock_wall_us() / 1000000;

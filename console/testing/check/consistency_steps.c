@@ -95,7 +95,7 @@ static int expect(struct consistency *c, const char *state, struct err *e)
 		int rc =
 			asker_read(c->last, node, i < c->members_n ? SQL_LINEARIZABLE : SQL_SESSION,
 				   STATE, read, sizeof read, e);
-		/* It lacks the table or the namespace, which it has confirmed before. */
+		/* The node lacks the table or namespace, although it had confirmed its creation. */
 		if (rc == ERR_SQL || rc == ERR_NOT_FOUND)
 			e->code = ERR_CORRUPT;
 		if (rc)
@@ -134,7 +134,8 @@ static int transfer(struct consistency *c, enum sql_step end, const char *before
 	return rc ? rc : asker_step(c->first, end, NULL, e);
 }
 
-/* The first to commit wins: the second one has read the row before, and changes it afterwards. */
+/* Two transactions change the same row, and the first to commit must win. The second reads the row
+ * before that commit and updates it afterwards, so it must get a conflict. */
 static int collide(struct consistency *c, struct err *e)
 {
 	struct err refused = {0};

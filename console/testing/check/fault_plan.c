@@ -359,7 +359,7 @@ void fault_plan_for_proxy(struct fault_plan *plan)
 
 void fault_plan_with_disk_faults(struct fault_plan *plan)
 {
-	/* Not a lost write, whose rows may be served until the next comparison. */
+	/* Lost writes are left out: stale rows may be served until the next comparison. */
 	static const enum fault_kind kinds[] = {FAULT_FLIP_BYTE, FAULT_ZERO_PAGE,
 						FAULT_MISPLACE_PAGE};
 	struct drawing d = {.prng = {plan->seed ^ DISK_SALT}, .plan = plan};

@@ -279,7 +279,7 @@ static int start_nodes(struct nemesis *n, uint32_t nodes, struct err *e)
 	if (!nodes)
 		return 0;
 	plan_names(nodes, names, sizeof names);
-	/* Agents whose sync was to fail may not have made any sync. */
+	/* An agent that was to end by a failing sync still runs if it has not synced since. */
 	int rc = signal_nodes(n, nodes, SIGKILL, e);
 	if (rc == 0)
 		rc = testbed_start(n->o.testbed, nodes, e);

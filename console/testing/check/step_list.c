@@ -3,7 +3,7 @@
 #include "common/clock.h"
 #include "console/cli/cli.h"
 
-#define COLUMNS 110 /* fewer are narrow */
+#define COLUMNS 110 /* a terminal with fewer columns is narrow */
 
 void step_list_init(struct step_list *l, struct cli *cli)
 {

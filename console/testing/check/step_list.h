@@ -16,7 +16,7 @@
 struct step_list {
 	struct cli *cli;
 	FILE *progress; /* for people */
-	bool narrow;	/* the terminal is: results are below the names */
+	bool narrow;	/* narrow terminal: results go below the names */
 	uint32_t n;	/* steps begun */
 	json_t *steps; /* the finished ones: [{"step":1,"name":"…","ok":true,"ms":1.5,"detail":"…"}]
 			*/

@@ -144,7 +144,7 @@ static void draw_append(struct txn_client *c)
 	uint32_t key = draw_key(c, value), group = key / GROUP_ROWS;
 	bool if_empty = c->workload->kind == TXN_PREDICATE && prng_chance(c->random, 25);
 
-	/* If it inserts, it has made a locking read of an empty group. */
+	/* A successful conditional insert implies a locking read that found the group empty. */
 	if (if_empty)
 		add_reads(c, group * GROUP_ROWS, GROUP_ROWS, true);
 	c->steps[c->steps_n++] = (struct history_micro){
@@ -357,7 +357,7 @@ static int run_at_node(struct txn_client *c, struct history *h, struct err *e)
 	return rc;
 }
 
-/* Holds a proxy to the errors that it may return. */
+/* Turns an error that a proxy must never return into ERR_UNSUPPORTED, which ends the run. */
 static int classify(struct txn_client *c, int rc, bool commits, struct err *e)
 {
 	unsigned number = c->link.number;
@@ -372,8 +372,8 @@ static int classify(struct txn_client *c, int rc, bool commits, struct err *e)
 			txn_client_kind_name(c->workload->kind));
 }
 
-/* A history has no level for a read that must see other clients' writes, but not what they have
- * read. So that promise of the proxy is checked here. */
+/* The proxy promises that a read sees other clients' acknowledged writes, though not everything
+ * that they have read. Histories have no level for that, so it is checked here. */
 static int run_autocommit(struct txn_client *c, struct history *h, struct err *e)
 {
 	const struct history_micro *m = &c->steps[0];

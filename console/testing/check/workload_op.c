@@ -101,7 +101,8 @@ static enum history_level draw_level(const struct workload_shape *s, struct work
 							       : HISTORY_LINEARIZABLE;
 }
 
-/* Returns the current list or set of a place, or occasionally the previous one. */
+/* Returns the number of the list or set that is now in use at `place`. `adds`: counts an addition;
+ * after enough of them, a new list or set takes the place. */
 static uint32_t number_of(const struct workload_shape *s, enum history_kind kind,
 			  uint32_t namespace, uint32_t place, bool adds)
 {

@@ -347,7 +347,7 @@ void versions_end_shared(struct versions *v, uint32_t caller, enum versions_outc
 	struct shared_key *s = &v->shared[own->shared];
 
 	pthread_mutex_lock(&v->lock);
-	/* Whatever had ended before this write was sent, cannot be what the key holds after it. */
+	/* A completed write rules out the versions of all writes that ended before it was sent. */
 	if ((outcome == VERSIONS_DONE || outcome == VERSIONS_DONE_AFTER_LOSS) &&
 	    own->least > s->least)
 		s->least = own->least;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #define PAUSE_MS 1000 /* at least */
-#define SHARE 10      /* of the time may go into asking */
+#define SHARE 10      /* a pause lasts at least this many times as long as the query */
 
 struct container_watch {
 	pthread_t thread;
@@ -44,7 +44,7 @@ static size_t take_wanted(struct container_watch *w, struct conf_node *ret_nodes
 	return n;
 }
 
-/* Asking costs an engine much more than the answer is worth every second. */
+/* Pauses in proportion to the last query's duration, because queries are costly for the engine. */
 static void pause_after(struct container_watch *w, uint64_t asked_ms)
 {
 	uint64_t pause_ms = asked_ms * SHARE > PAUSE_MS ? asked_ms * SHARE : PAUSE_MS;

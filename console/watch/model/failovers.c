@@ -144,8 +144,9 @@ void failovers_add(struct model *m, const struct takeover *t)
 	describe(m, f);
 }
 
-/* A follower's wait counts only if the new leader knows of no earlier one, since the follower may
- * just have been cut off. */
+/* Takes a failover's outage from a follower's report of a long wait for a leader. That counts only
+ * if the new leader has reported no outage or cause, since the follower may just have been cut
+ * off. */
 static void add_wait(struct model *m, const struct takeover *t)
 {
 	struct failover *f = find(m, t);

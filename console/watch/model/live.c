@@ -25,7 +25,7 @@
 #define SILENT_MS 3000	  /* a running process counts as unreachable after this time */
 #define QUIET_MS 1500	  /* a container that reports nothing for so long is looked at */
 #define SECOND_BYTES 19	  /* of a timestamp without its fraction */
-#define RECORDS_MAX 100	  /* that wait for their lines; then all are dropped */
+#define RECORDS_MAX 100	  /* event records awaiting their log lines; then all are dropped */
 
 /* Labels of texts in the mailbox. */
 enum { OF_STATUS, OF_PULSE, OF_LOG, OF_ENTRY, OF_LOAD, OF_RECORD };
@@ -487,7 +487,7 @@ bool live_next(struct live *l, struct news *ret_news)
 		if (next_look(l, ret_news) || next_letter(l, ret_news) || next_line(l, ret_news))
 			return true;
 		if (l->has_line) {
-			/* The caller must have a turn first. */
+			/* After LINES_AT_ONCE lines, yield to the caller and wake it again. */
 			l->lines = 0;
 			mailbox_ring(l->mailbox);
 			return false;

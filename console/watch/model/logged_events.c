@@ -75,7 +75,7 @@ static void add_liveness(struct model *m, const struct log_line *line, const str
 			     .witness = line->node,
 			     .in_minority = l->in_minority};
 	slice_copy(slice_str(l->member), what.member, sizeof what.member);
-	/* The samples show what has changed since the opening. */
+	/* Only past events count: changes since the console opened are found in the samples. */
 	bool is_past = line->at_us < m->opened_us + (what.trouble ? l->lasted_ms * 1000 : 0);
 	if (is_past && !is_witnessed(m, &what))
 		events_add(m, &what, "%s: %s", model_node_name(m, line->node), line->text);

@@ -25,7 +25,7 @@ struct group {
 	uint64_t committed;
 	uint64_t next; /* the first entry that was not reported yet */
 	uint64_t span; /* number of entries in a page */
-	bool busy;     /* set until the page is decoded; the thread's while has_page */
+	bool busy;     /* set until the page is decoded; the thread owns `page` while has_page */
 	bool has_page;
 	struct buf page;
 };
@@ -113,7 +113,8 @@ static void tell_page(struct newest *n, const struct group *g, struct outcome *o
 	}
 	change_printer_free(printer);
 	o->missing = t.missing;
-	/* The next page begins so far before the log's end that it reaches the end. */
+	/* Adapt the span to the number of entries that fit into a page, so that the next page,
+	 * which starts that far before the log's end, reaches the end. */
 	if (told == page.count && t.changes < NEWEST_CHANGES_MAX)
 		o->span = 2 * o->span < NEWEST_CHANGES_MAX ? 2 * o->span : NEWEST_CHANGES_MAX;
 	else if (!t.missing)
@@ -166,7 +167,8 @@ static void *run(void *ctx)
 		pthread_mutex_unlock(&n->lock);
 		tell_page(n, g, &o);
 		pthread_mutex_lock(&n->lock);
-		/* If the next list lacks it too, it was dropped. */
+		/* Fetch the namespaces again. If the new list lacks this id too, the namespace was
+		 * dropped. */
 		if (o.missing) {
 			n->known = o.missing;
 			n->names_wanted = true;

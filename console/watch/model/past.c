@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define DETAIL 120 /* the agents' own */
+#define DETAIL 120 /* as the agents' STATUS_HISTORY_DETAIL */
 #define DETAIL_MIN 2
 #define DETAILED_GROUPS 16 /* of all nodes together; larger clusters get less detail */
 #define SAMPLES_AT_ONCE 25 /* so that the console stays responsive */

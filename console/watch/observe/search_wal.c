@@ -44,7 +44,7 @@ static uint64_t first_entry(const json_t *change)
 	return json_field_count(change, "seq") - (part ? part - 1 : 0);
 }
 
-/* Group 0 has none, since restore and undo would take it for one in a data group. */
+/* Changes of group 0 get no position: restore and undo would take it for one in a data group. */
 static json_t *position_json(const json_t *change)
 {
 	const struct tx_position p = {first_entry(change), json_field_count(change, "tx")};
@@ -103,8 +103,8 @@ struct collecting {
 	size_t limit;
 	bool folds;
 	json_int_t rows_min;
-	json_t *sums;	/* of the transaction that begins at: */
-	uint64_t first; /* 0: none */
+	json_t *sums;	/* totals of the current transaction */
+	uint64_t first; /* its first entry; 0: none */
 };
 
 static void finish_sums(struct collecting *c)

@@ -31,7 +31,8 @@ static bool is_trouble(const struct timeline *t, const struct event *e)
 	return e->trouble || ends_earlier_absence(t, e);
 }
 
-/* A node that is cut off misses all others. The majority's account counts. */
+/* An isolated node reports all others as unreachable. Returns whether the majority reported the
+ * claim's witness itself as unreachable at that time, which overrides the claim. */
 static bool is_contradicted(const struct timeline *t, const struct event *claim)
 {
 	for (size_t i = 0; claim->in_minority && i < t->n; i++) {

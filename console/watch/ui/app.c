@@ -157,7 +157,8 @@ static void read_keys(struct app *a)
 	int y = 0, x = 0;
 
 	while ((input = screen_read(&key, &y, &x)) != SCREEN_NOTHING) {
-		/* A key acts on what the keys before it have made of the lists. */
+		/* Redraw between keys, so that a key acts on the lists as earlier keys have left
+		 * them. */
 		if (a->drawn_ms == 0 && ui_is_free(a->ui)) {
 			ui_tick(a->ui, clock_steady_us());
 			ui_draw(a->ui);

@@ -331,7 +331,7 @@ static void press_known(struct ui *ui, unsigned key)
 		press_in(ui, keymap, state, key);
 }
 
-/* The keys that vi's displace move to their capitals, and g to ^G. */
+/* With vi keys, the usual functions of h, k and l move to H, K and L, and that of g to ^G. */
 static const struct {
 	unsigned pressed, means;
 } vi_keys[] = {

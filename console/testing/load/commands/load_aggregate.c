@@ -31,7 +31,7 @@ static int gather(struct cli *cli, const struct limits *l, uint32_t workers_n,
 	if (workers_n == 0)
 		return err_set(e, ERR_INVALID,
 			       "--listen requires --workers N, the number of workers to wait for");
-	mkdir(dir, 0777); /* if it fails, the first result says why */
+	mkdir(dir, 0777); /* a failure is reported when the first result is written */
 	cli_catch_end();
 	rc = coordinator_new(&c, &o, e);
 	if (rc)

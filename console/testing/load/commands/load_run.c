@@ -53,7 +53,7 @@ static int pass_number(struct load_run *r, const char *name, uint64_t n, struct 
 	return pass(r, name, text, e);
 }
 
-/* Those that a worker takes as they were given here. */
+/* Adds the flags that are passed on unchanged to the workers' arguments. */
 static int pass_all(struct load_run *r, struct err *e)
 {
 	static const char *const same[] = {
@@ -77,7 +77,7 @@ static int pass_all(struct load_run *r, struct err *e)
 	return rc;
 }
 
-/* Sets what a flag means that was not given. */
+/* Sets a flag's value, unless the user has given the flag. */
 static void complete(struct cli *cli, const char *name, const char *text)
 {
 	for (size_t i = 0; cli->command->flags[i].name; i++) {
@@ -113,7 +113,7 @@ static int look_at_plan(struct load_run *r, struct err *e)
 	const struct database *database = database_find(r->plan.source);
 	struct schema *schema = NULL;
 
-	/* What is wrong with these is said when the plan is made. */
+	/* An invalid source or schema is reported later, when the plan is made. */
 	if (!kind || !database || !r->plan.schema || schema_read(&schema, r->plan.schema, NULL))
 		return 0;
 	int rc = check_operations(r, schema, kind, database->address, e);
@@ -121,7 +121,8 @@ static int look_at_plan(struct load_run *r, struct err *e)
 	return rc;
 }
 
-/* The workers wait for a server that is still starting, and say why only in their logs. */
+/* Connects once to report problems here: the workers would wait for a server that is still
+ * starting, and give the reason only in their logs. */
 static int try_server(const struct target *t, bool replaces, struct err *e)
 {
 	struct source *s;
@@ -184,7 +185,7 @@ static int read_options(struct load_run *r, struct err *e)
 	size_t at = 0;
 	int rc = aggregate_form(cli_text(cli, "output-format"), cli->output, &r->form, e);
 
-	/* The address may say what is there. */
+	/* The connection string may imply --source. */
 	const struct source_kind *kind = target_kind(cli_text(cli, "connection-string"));
 	if (kind)
 		complete(cli, "source", kind->name);
@@ -205,7 +206,7 @@ static int read_options(struct load_run *r, struct err *e)
 	return rc;
 }
 
-/* The exit code that the first worker's failure has as that of a command. */
+/* Returns the exit code for the first error of the first worker that has one. */
 static int failure_code(const struct aggregate *a)
 {
 	for (size_t i = 0; i < a->workers_n; i++) {
@@ -219,8 +220,8 @@ static int failure_code(const struct aggregate *a)
 	return EXIT_FAILED;
 }
 
-/* No request has succeeded. Tables may have changed all the same, and the exit code of a refusal
- * would deny that. */
+/* Reports a test in which no request succeeded. If it had begun, tables may have changed, so the
+ * exit code must not be EXIT_REFUSED, which promises that nothing did. */
 static int fail_early(const struct load_run *r, const struct aggregate *a)
 {
 	bool begun = a->populate.counts.errors || a->populate.intervals_n || a->mixed.present;

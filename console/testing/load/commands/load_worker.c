@@ -105,7 +105,7 @@ static int read_mix(struct load_worker *w, struct err *e)
 	return rc;
 }
 
-/* Whether a flag says anything about this run, perhaps with its default. */
+/* Whether a flag's value, given or default, is relevant to this run. */
 static bool matters(const struct load_worker *w, const char *name)
 {
 	const struct worker_mix *m = &w->options.mix;
@@ -240,7 +240,8 @@ static int run_worker(struct cli *cli)
 	code = rc ? cli_fail(cli, &e) : EXIT_DONE;
 	if (rc == ERR_EXISTS)
 		code = EXIT_REFUSED;
-	/* With a coordinator the verdict is its own, and a container that fails is restarted. */
+	/* Fail if --find-limit found no limit. With a coordinator, the coordinator gives that
+	 * verdict: a worker's container that failed would be restarted. */
 	if (!rc && !w->options.coordinator && r->mixed.stages.bound[0] &&
 	    !(r->mixed.stages.finished && r->mixed.stages.limit > 0))
 		code = EXIT_FAILED;

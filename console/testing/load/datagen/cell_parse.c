@@ -154,7 +154,7 @@ static int parse_json(const struct data_type *type, struct slice text, struct po
 	return 0;
 }
 
-/* A list while its parts are read. There are never more of them than commas and one. */
+/* A list being parsed. It has at most one more element than the text has commas. */
 struct parts {
 	const struct data_type *element;
 	struct pool *space;
@@ -218,7 +218,7 @@ static int parse_braced_part(struct parts *p, struct slice text, size_t *at)
 			depth += (size_t)(c == '{') - (size_t)(c == '}');
 		if (c == '"')
 			in_text = !in_text;
-		/* The marks of a list inside stay for whoever reads that. */
+		/* A nested list keeps its quotes and backslashes, since it is parsed again. */
 		if (c == '"' && quoted)
 			continue;
 		if (c == '\\' && *at + 1 < text.n) {

@@ -7,8 +7,8 @@
 #define ULID_FIRST_MS UINT64_C(1704067200000) /* 2024-01-01 */
 #define ULID_TIME_DIGITS 10
 
-/* 64 bits are the row's number in disguise: the first 6 bytes and the last 2. The others follow
- * from them, as far as they are not fixed. */
+/* The first 6 and the last 2 bytes hold the row number, reversibly scrambled. The other bits are
+ * derived from it, except for the UUID's fixed version and variant. */
 void uuid_make(uint64_t seed, uint64_t row, uint8_t *ret_id)
 {
 	uint64_t hidden = mix_at(seed, row), rest = mix_at(~seed, hidden);

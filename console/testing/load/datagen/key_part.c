@@ -5,7 +5,7 @@
 
 #include <inttypes.h>
 
-#define CHOICES_MAX (UINT64_C(1) << 62) /* that a digit uses of a range */
+#define CHOICES_MAX (UINT64_C(1) << 62) /* most values of a range that a digit uses */
 
 bool key_part_within(const struct key_part *p, const struct data_columns *columns)
 {
@@ -41,7 +41,7 @@ static struct key_run divide(struct key_run all, uint64_t i, uint64_t runs)
 	return (struct key_run){all.first + start, run_start(i + 1, all.n, runs) - start};
 }
 
-/* What a part may choose from. */
+/* Returns the choices open to a part in this row: all, or those within its scope's choice. */
 static struct key_run options(const struct picker *p, uint64_t row, uint32_t version)
 {
 	struct key_run all = {0, p->choices};
@@ -50,7 +50,8 @@ static struct key_run options(const struct picker *p, uint64_t row, uint32_t ver
 			: all;
 }
 
-/* Runs that are too short for all choices do not all take the same ones. */
+/* A random offset for a run with fewer rows than choices, so that such runs do not all use the same
+ * choices. */
 static uint64_t rotation(const struct picker *p, struct key_run run, uint64_t choices)
 {
 	return p->after && run.n < choices ? mix_below(mix_at(p->seed, run.first), choices) : 0;
@@ -109,7 +110,7 @@ bool key_part_narrow(const struct picker *p, uint64_t choice, struct key_run *ru
 		*run = (struct key_run){run->first + choice, choice < run->n};
 		return run->n;
 	}
-	/* The scope is among the digits before, so any row of the run has the same. */
+	/* The scope is an earlier digit, so all rows of the run have the same options. */
 	struct key_run from = options(p, run->first, 0);
 	if (choice < from.first || choice - from.first >= from.n)
 		return false;

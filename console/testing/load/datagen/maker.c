@@ -21,8 +21,8 @@ static size_t bytes_of(const struct maker *m, const struct generator *g)
 	case GENERATOR_GEOMETRY:
 		return GEOMETRY_BYTES_MAX;
 	case GENERATOR_REFERENCE:
-		/* "users:17" needs the key as a value and as text. Keys are no such texts, so this
-		 * does not double again. */
+		/* A value such as "users:17" needs space for the key both as a value and as text. A
+		 * key is never a DATA_THING itself, so the size doubles only once. */
 		return m->column->type.kind != DATA_THING
 			       ? m->target->bytes
 			       : m->target->bytes * 2 + SCHEMA_NAME_MAX + NUMBER_TEXT_MAX;
@@ -41,7 +41,8 @@ static int refuse_few(const struct maker *m, uint64_t has, struct err *e)
 		(unsigned long long)m->count);
 }
 
-/* Texts that tell their row must not lose that when they are cut. */
+/* Rejects a unique pattern that may exceed the column's length: truncation could cut off the part
+ * that identifies the row. */
 static int check_length(const struct maker *m, const struct generator *g, struct err *e)
 {
 	size_t most = pattern_most(g->pattern, m->count);

@@ -21,13 +21,13 @@ struct maker {
 	struct picker *picker; /* of the generator's part; NULL: none */
 	bool to_itself;	       /* the referenced table is its own */
 	bool may_be_long;      /* its texts may have to be cut */
-	size_t bytes;	       /* most that a value takes of a room */
+	size_t bytes;	       /* most space that a value needs in a struct room */
 };
 
 /* Where the parts of a row's values are put. */
 struct room {
 	char *at;
-	struct buf *text; /* for a while; large enough for every key */
+	struct buf *text; /* scratch buffer; large enough for every key */
 };
 
 /* Prepares a column. ERR_INVALID: its values do not suffice for so many rows. `pool` keeps what it

@@ -56,7 +56,7 @@ static bool find_choice(const struct maker *m, const struct cell *value, uint64_
 	return false;
 }
 
-/* The number that the value has among all of its generator. */
+/* Finds the index of a value among all values that the column's generator can make. */
 static bool find_place(const struct maker *m, const struct room *room, const struct cell *value,
 		       uint64_t *ret_place)
 {

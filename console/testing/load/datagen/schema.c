@@ -24,7 +24,8 @@ void schema_free(struct schema *s)
 	free(s);
 }
 
-/* Databases take nearly any text as a name, but these cannot be seen or not be told apart. */
+/* Databases accept nearly any name. This rejects names that are too long, invisible or easily
+ * confused: empty, with a space at either end, or with control characters. */
 static int read_name(const struct schema_reading *r, const struct tree *t, const char *what,
 		     char *ret_name)
 {

@@ -108,13 +108,13 @@ struct data_index {
 	unsigned line;
 };
 
-/* A foreign key that the database enforces. A column's plain `references` is none. */
+/* A foreign key that the database enforces, unlike a column's plain `references`. */
 struct data_foreign {
 	struct data_columns columns;
 	const struct data_table *parent;
 	struct data_columns referenced;	   /* its primary key or one of its unique indexes */
 	const char *on_delete, *on_update; /* "CASCADE"; NULL: the default */
-	bool always_null;		   /* a column is; only such a key may close a cycle */
+	bool always_null;		   /* a column is always null; required to close a cycle */
 	unsigned line;
 };
 

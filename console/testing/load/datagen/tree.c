@@ -47,7 +47,7 @@ static struct slice line_text(const struct reading *r, unsigned line)
 	return slice_of(p, (size_t)((stop ? stop : end) - p));
 }
 
-/* What cannot be seen in a line. */
+/* Returns a message if the line has an invisible mistake (a tab, a no-break space), or NULL. */
 static const char *unseen(struct slice line)
 {
 	size_t i = 0;
@@ -295,7 +295,7 @@ static int read_node(struct reading *r, unsigned depth, struct tree **ret_tree)
 	}
 	if (rc)
 		return rc;
-	/* Only now, so that nothing can contain itself. */
+	/* Register the anchor only after the node is read, so that no node can contain itself. */
 	if (name && r->anchors_n < ANCHORS_MAX)
 		r->anchors[r->anchors_n++] = (struct anchor){name, t};
 	*ret_tree = t;

@@ -7,7 +7,8 @@
 
 #include <errno.h>
 
-/* Makes UTF-8 of what other programs save, or says how to. */
+/* Converts text with a byte order mark to UTF-8. Other text must be UTF-8 already; the error says
+ * how to convert it. */
 static int decode(struct buf *text, const char *path, struct err *e)
 {
 	size_t mark, sound;

@@ -34,7 +34,7 @@ static const struct type_word words[] = {
 #define X(kind, word, other) PLAIN(word, kind), PLAIN(other, kind),
 	DATA_KINDS(X)
 #undef X
-	/* What databases and people call them. */
+	/* Common synonyms of the type names. */
 	PLAIN("integer", INT),
 	PLAIN("int4", INT),
 	PLAIN("int8", BIG_INT),
@@ -51,7 +51,7 @@ static const struct type_word words[] = {
 	PLAIN("bytea", BLOB),
 	PLAIN("timestamp", DATE_TIME),
 	PLAIN("interval", DURATION),
-	/* What people mean by them. */
+	/* Words that imply a type and a kind of value. */
 	TEXTS("name", 100, "{first_name} {last_name}"),
 	TEXTS("full_name", 100, "{first_name} {last_name}"),
 	TEXTS("first_name", 50, "{first_name}"),

@@ -72,7 +72,7 @@ static double point(const struct zipf *z, double of_area)
 {
 	double t = of_area * (1 - z->skew);
 
-	/* Rounding may lead past the end of what a skew above 1 has. */
+	/* With a skew above 1 the total area is finite, and rounding may exceed it. */
 	if (t <= -1 + 1e-15)
 		return z->n;
 	return e_to(ln_share(t) * of_area);

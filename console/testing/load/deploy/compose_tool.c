@@ -14,7 +14,7 @@
 
 #define ARGS_MAX 90
 #define SOCKET_WAIT_MS 30000
-#define IDLE_S "--time=60" /* then it ends by itself, if this program was killed */
+#define IDLE_S "--time=60" /* podman's service exits when idle, in case we are killed */
 #define STEP_US 200000
 
 static bool works(const char *program, const char *first)

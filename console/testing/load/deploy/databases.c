@@ -17,7 +17,7 @@ static unsigned long long mib(uint64_t bytes)
 	return bytes / MIB;
 }
 
-/* Each worker has some for its callers. */
+/* The server's connection limit, which allows for the connections of every worker. */
 static unsigned connections(const struct plan *p)
 {
 	return 200 + 16 * p->options.workers;
@@ -29,7 +29,7 @@ static unsigned processors(const struct plan *p)
 	return (p->options.cpu_milli + 999) / 1000;
 }
 
-/* What a log of changes may take on the disk: the data must find room beside it. */
+/* Size of the database's redo log or WAL, limited so that space remains for the data. */
 static uint64_t log_bytes(const struct plan *p, uint64_t least)
 {
 	const struct plan_options *o = &p->options;
@@ -37,8 +37,8 @@ static uint64_t log_bytes(const struct plan *p, uint64_t least)
 	return between(least, o->tmpfs ? o->tmpfs_bytes / 8 : o->memory_bytes, 4 * GIB);
 }
 
-/* While an image makes its first data, the server answers on this machine's socket only, and is
- * then started anew. So checks take the network. */
+/* While the image initializes its data, a temporary server listens on the Unix socket only, and is
+ * then restarted. So health checks use TCP. */
 
 static void fill_mysql(struct plan *p, struct plan_service *s, uint64_t memory)
 {
@@ -50,7 +50,7 @@ static void fill_mysql(struct plan *p, struct plan_service *s, uint64_t memory)
 	plan_word(p, &s->command, "--innodb-redo-log-capacity=%lluM", mib(log_bytes(p, 16 * MIB)));
 	plan_word(p, &s->command, "--innodb-flush-log-at-trx-commit=2");
 	plan_word(p, &s->command, "--skip-log-bin");
-	/* The other one needs TLS or the server's RSA key, which not all clients have. */
+	/* MySQL's default plugin needs TLS or the server's RSA key, which some clients lack. */
 	plan_word(p, &s->command, "--default-authentication-plugin=mysql_native_password");
 	if (memory < GIB)
 		plan_word(p, &s->command, "--performance-schema=OFF");
@@ -83,8 +83,9 @@ static void fill_postgresql(struct plan *p, struct plan_service *s, uint64_t mem
 	plan_word(p, &s->health, "--username=postgres");
 }
 
-/* Runs the image's own entrypoint with the password in a variable: the image reads files only as a
- * user who may not read this one, or not in all versions. */
+/* Runs the image's own entrypoint with the password in an environment variable. The image cannot be
+ * given the file: it would read it as a user without permission, or some versions would not read
+ * it. */
 static void enter_with_password(struct plan *p, struct plan_service *s, const char *variable,
 				const char *entrypoint)
 {
@@ -95,7 +96,8 @@ static void enter_with_password(struct plan *p, struct plan_service *s, const ch
 	plan_word(p, &s->entrypoint, "%s", s->name);
 }
 
-/* Their own programs for this start a whole Java runtime, on the processor that is tested. */
+/* A health check that only opens a TCP connection. The tools of Neo4j and Kafka would start a whole
+ * Java runtime, on the CPU under test. */
 static void check_connection(struct plan *p, struct plan_service *s)
 {
 	plan_word(p, &s->health, "bash");
@@ -203,7 +205,7 @@ static void fill_drover(struct plan *p, struct plan_service *s, uint64_t memory)
 				     "unset PASSWORD\n"
 				     "exec droverd -c c/node1/agent.ini\n";
 
-	(void)memory; /* what it has of its own is little, and the system's cache does the rest */
+	(void)memory; /* drover needs little memory itself and relies on the page cache */
 	s->image = p->options.image;
 	s->root = true;
 	enter_with_password(

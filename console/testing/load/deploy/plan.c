@@ -282,7 +282,8 @@ static void mount_results(struct plan *p, struct plan_service *s)
 		&(struct plan_mount){.kind = PLAN_VOLUME, .source = "results", .path = "/results"});
 }
 
-/* It begins after the database: a worker that does not come for a while counts as missing. */
+/* The aggregator starts after the database, or it would count workers as missing while they cannot
+ * run yet. */
 static struct plan_service *add_aggregator(struct plan *p, const struct plan_service *database)
 {
 	const struct plan_options *o = &p->options;
@@ -332,7 +333,7 @@ static void add_worker(struct plan *p, const struct database *d, uint32_t i,
 		 plan_text(p, "%s:%u", aggregator->host, PLAN_AGGREGATOR_PORT));
 	add_flag(p, s, "metrics-output", plan_text(p, "/results/worker-%u.json", i));
 	mount_results(p, s);
-	/* With these a worker warns if it has less. */
+	/* A worker warns if it has less CPU or memory than these variables say. */
 	plan_set(p, s, "DROVER_LOAD_CPUS", "%.3g", o->cpu_milli / 1000.0);
 	plan_set(p, s, "DROVER_LOAD_MEMORY_MB", "%llu",
 		 (unsigned long long)(o->memory_bytes / MIB));
@@ -353,7 +354,8 @@ static void add_verification(struct plan *p, const struct database *d,
 	s->beside_others = true;
 }
 
-/* It only waits, so that 'kubectl cp' can read the results, and the files that workers wrote. */
+/* Adds a service that only sleeps, so that 'kubectl cp' can read the results and the files that
+ * workers wrote. */
 static void add_keeper(struct plan *p, const struct database *d)
 {
 	struct plan_service *s = &p->keeper;

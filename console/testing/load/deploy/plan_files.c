@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #define PATH_ROOM 4096
-#define FILES_MAX 1200 /* tables of Kafka have one each */
+#define FILES_MAX 1200 /* with Kafka there is a file for each table */
 #define PASSWORD_CHARS 24
 #define MARK "# Made by 'drover load generate', which writes it anew when it is called again.\n"
 
@@ -228,7 +228,8 @@ static int write_file(const struct files *f, const struct file *file, struct err
 	return durable_save(path, buf_slice(&file->text), file->mode, false, e);
 }
 
-/* Those of another source would be applied with the new ones. */
+/* Removes previously generated Kubernetes files: those for another source would otherwise be
+ * applied together with the new ones. */
 static void remove_old_documents(const struct files *f)
 {
 	char path[PATH_ROOM], name[300];
@@ -248,7 +249,7 @@ static void remove_old_documents(const struct files *f)
 		unlink(path);
 }
 
-/* Those that containers write to. */
+/* Creates the host directories that containers write to. */
 static int make_shown_dirs(const struct files *f, const struct plan *p, struct err *e)
 {
 	int rc = 0;

@@ -109,7 +109,8 @@ static bool find_database(struct run *r)
 							 sizeof r->database, NULL) == 0);
 }
 
-/* Podman lets systemd run the health checks, and Compose waits for ever where there is none. */
+/* Podman relies on systemd to run health checks. Without systemd they are run from here, or Compose
+ * would wait for ever. */
 static void check_health(void *ctx)
 {
 	struct run *r = ctx;
@@ -180,7 +181,7 @@ static int follow(struct run *r, struct err *e)
 	siginfo_t ended = {0};
 	pid_t pid = 0;
 
-	/* Its stdout is the result, which is made of the files here. */
+	/* Discard the aggregator's stdout: its result is rebuilt here from the workers' files. */
 	if (rc == 0 && engine_spawn(r->tool.engine, args, nowhere, STDERR_FILENO, &pid))
 		rc = err_set(e, ERR_IO, "cannot run %s logs", r->tool.engine);
 	if (nowhere >= 0)
@@ -217,7 +218,7 @@ static int begin(struct run *r, const char *dir, const char *project, struct err
 	if (rc == 0)
 		rc = plan_files_write(r->plan, dir, PLAN_COMPOSE, false, &names, e);
 	buf_done(&names);
-	/* What a run that was cut off has left: its data would be taken for this one's. */
+	/* Remove the containers of an interrupted run, whose data would be taken for this run's. */
 	if (rc == 0 && compose_tool_container(&r->tool, NULL, id, sizeof id, NULL) == 0)
 		rc = down(r, e);
 	if (rc)

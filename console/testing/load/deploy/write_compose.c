@@ -39,7 +39,7 @@ static bool has_mount(const struct plan_service *s, enum plan_mount_kind a, enum
 	return false;
 }
 
-/* In parts: its path may have a colon. */
+/* Writes a bind mount in the long syntax, because the path may contain a colon. */
 static void put_directory(struct yaml_out *y, const char *directory, const char *path)
 {
 	yaml_out_short_map(y, NULL);
@@ -49,8 +49,8 @@ static void put_directory(struct yaml_out *y, const char *directory, const char 
 	yaml_out_end(y);
 }
 
-/* A tmpfs belongs to root, whatever is asked for. Who does not begin as root gets a volume that is
- * one, which can belong to others. */
+/* A tmpfs mount always belongs to root. A service that does not start as root gets a volume of type
+ * tmpfs instead, whose owner can be set. */
 static bool is_memory_volume(const struct plan_service *s, const struct plan_mount *m)
 {
 	return m->kind == PLAN_MEMORY && s->group;
@@ -114,7 +114,7 @@ static void put_waits(const struct plan_service *s, struct yaml_out *y)
 	yaml_out_end(y);
 }
 
-/* Failures count only after the first two minutes: so long may an image take for its first data. */
+/* Failures count only after two minutes: an image may take that long to initialize its data. */
 static void put_health(const struct plan_service *s, struct yaml_out *y)
 {
 	if (s->health.n == 0)

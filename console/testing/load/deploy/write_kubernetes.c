@@ -27,7 +27,7 @@ static const char *cpu_text(uint32_t milli, char ret_text[32])
 	return ret_text;
 }
 
-/* "postgresql_data" may not be a name there. */
+/* Kubernetes does not allow '_' or '.' in a volume's name, as in "postgresql_data". */
 static const char *volume_name(const char *name, char ret_name[64])
 {
 	snprintf(ret_name, 64, "%s", name);
@@ -170,7 +170,8 @@ static void put_resources(const struct plan_service *s, struct yaml_out *y)
 	char text[32];
 
 	yaml_out_map(y, "resources");
-	/* Fewer processors, so that a small cluster takes all Pods; memory cannot be shared. */
+	/* Request only a quarter of the CPU limit, so that all Pods fit into a small cluster.
+	 * Memory cannot be shared, so it is requested in full. */
 	yaml_out_short_map(y, "requests");
 	yaml_out_text(y, "cpu", cpu_text(s->cpu_milli / 4, text));
 	yaml_out_text(y, "memory", size_text(s->memory_bytes, text));
@@ -284,7 +285,7 @@ static bool shares_files(const struct plan *p, const struct plan_service *s)
 	return false;
 }
 
-/* A volume of the usual kind can be had by many Pods only on one machine. */
+/* Keeps Pods that share files on one machine: an ordinary volume cannot be mounted on several. */
 static void put_affinity(const struct plan *p, const struct plan_service *s, struct yaml_out *y)
 {
 	if (!shares_files(p, s))
@@ -335,7 +336,7 @@ static void put_pod(const struct plan *p, const struct plan_service *s, struct y
 	yaml_out_map(y, "spec");
 	if (s->life != PLAN_LASTING)
 		yaml_out_text(y, "restartPolicy", s->retries ? "OnFailure" : "Never");
-	/* Images take variables that begin with their name for settings. */
+	/* Service links set variables such as NEO4J_PORT, which images mistake for settings. */
 	yaml_out_bool(y, "enableServiceLinks", false);
 	yaml_out_bool(y, "automountServiceAccountToken", false);
 	put_pod_security(s, y);

@@ -389,7 +389,7 @@ static int insert(struct drover *d, const struct data_table *t, uint32_t rows_n,
 	return rc ? rc : recode(drover_link_run(d->link, &s, &a, bytes, e), e);
 }
 
-/* About; in JSON it may be twice as much. */
+/* Estimates the request's size; as JSON it may be twice as large. */
 static size_t request_bytes(const struct drover *d, uint32_t rows_n)
 {
 	return d->text.len + 10 * d->values_n + (d->link->http ? rows_n * d->statement.len : 0);
@@ -434,7 +434,8 @@ static int drover_write(struct source *s, const struct source_batch *batch, uint
 	if (e && failed != UINT64_MAX)
 		err_wrap(e, "row %llu", (unsigned long long)failed);
 	fail(t, rc, e);
-	/* Only writing again helps then; whoever does so already must see the error. */
+	/* After a partial write, report an unknown outcome so that the caller repeats the batch
+	 * with `again`. If this already is the repetition, return the real error. */
 	if (!written || batch->again)
 		return rc;
 	if (e)

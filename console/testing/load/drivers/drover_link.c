@@ -216,7 +216,7 @@ static int read_answer(struct connection *c, const struct sql_answer *a, struct 
 	return 0;
 }
 
-/* What the client could not do in time, and is known not to have been done. */
+/* Maps errors to those of source.h. ERR_BUSY: not done in time, and certainly without effect. */
 static int code_of(int rc, const struct err *failed)
 {
 	switch (rc) {

@@ -79,7 +79,7 @@ static int kafka_open(struct source **ret_source, const struct connect_options *
 
 static void kafka_version(struct source *s, char *ret_text, size_t size)
 {
-	(void)s; /* servers do not tell theirs */
+	(void)s; /* brokers do not report their version */
 	snprintf(ret_text, size, "Kafka (librdkafka %s)", rd.version_str());
 }
 
@@ -344,7 +344,7 @@ static int kafka_write(struct source *s, const struct source_batch *b, uint64_t 
 		k->outcome.error = error;
 		k->outcome.row = row - 1;
 	}
-	/* What was written may be asked for again, over this connection too. */
+	/* Note the rows as arrived: the batch may be repeated with `again` on this connection. */
 	for (row = b->first; k->arrived && !k->outcome.error && row < b->first + b->n; row++)
 		k->arrived[row / 8] |= (uint8_t)(1 << row % 8);
 	return tell_failure(k, e);

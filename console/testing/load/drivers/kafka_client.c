@@ -157,7 +157,7 @@ static int set_option(void *ctx, const char *name, const char *value, struct err
 	return set(g, name, value, e);
 }
 
-/* What the address's properties leave open. */
+/* Sets security.protocol, unless the address does, and the password from the options. */
 static int set_security(struct configuring *g, struct err *e)
 {
 	static const char *const protocols[2][2] = {{"plaintext", "ssl"},
@@ -334,8 +334,8 @@ int kafka_client_count(struct kafka_client *c, const char *topic, int partitions
 struct reading {
 	const char *topic;
 	int partitions_n;
-	int64_t *ends; /* of each partition; 0: it is read */
-	int left;      /* partitions that are not */
+	int64_t *ends; /* of each partition; 0: read to its end */
+	int left;      /* partitions not yet read to their end */
 	struct rd_kafka *consumer;
 	struct rd_partitions *partitions;
 };
@@ -374,7 +374,7 @@ static int begin_reading(struct kafka_client *c, struct reading *r, struct err *
 	return error ? kafka_client_error(c, error, r->topic, e) : 0;
 }
 
-/* What is not a message but tells something of a partition. */
+/* Handles an event that is no message: the end of a partition, or an error. */
 static int on_event(struct kafka_client *c, struct reading *r, const struct rd_message *m,
 		    struct err *e)
 {

@@ -416,7 +416,7 @@ static bool get_array(struct parsed_row *row, uint32_t column, struct slice mess
 	return true;
 }
 
-/* What is not there: a null, but an empty array. */
+/* An absent field is a null, except that an absent array is empty. */
 static void begin_row(struct parsed_row *row)
 {
 	for (uint32_t i = 0; i < row->table->columns_n; i++) {

@@ -240,7 +240,7 @@ static int mongodb_look(struct source *s, const struct data_table *t,
 	return 0;
 }
 
-/* A command of which one error means that it was done before. */
+/* Runs a command on a collection. The error `done_before` (already done) counts as success. */
 static int change_collection(struct mongodb *m, const char *name, const char *collection,
 			     uint32_t done_before, struct err *e)
 {
@@ -286,12 +286,12 @@ static int reserve_documents(struct mongodb *m, size_t n, struct err *e)
 	return 0;
 }
 
-/* What a reply says of single documents. */
+/* The writeErrors of a reply: documents that the server rejected. */
 struct refusal {
 	uint32_t n;	   /* all of them */
 	uint32_t others;   /* that are no duplicates */
 	bool passing;	   /* one of them failed because the server changed its role */
-	uint64_t position; /* in the batch, of the first of `others`, or of all */
+	uint64_t position; /* index in the batch of the first non-duplicate, or else the first */
 	char text[256];
 };
 
@@ -335,7 +335,7 @@ static int insert(struct mongodb *m, const struct source_batch *b, struct err *e
 	mongo.document_destroy(&options);
 	mongo.collection_destroy(c);
 	find_refusals(bytes_of(&reply), &refusal);
-	/* The library reports only the duplicates if there are both. */
+	/* If there are duplicates too, the library's error omits write concern errors. */
 	bool unconfirmed = document_find(bytes_of(&reply), "writeConcernErrors", &concerns);
 	mongo.document_destroy(&reply);
 	if (ok)

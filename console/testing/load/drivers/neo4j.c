@@ -389,7 +389,7 @@ static int neo4j_scan(struct source *s, const struct data_table *t,
 	while (rc == 0) {
 		json_t *page = NULL;
 		rc = ask_page(n, after, &page, e);
-		json_decref(rows); /* which `after` was in */
+		json_decref(rows); /* only now, because `after` points into it */
 		rows = page;
 		size_t size = json_array_size(rows);
 		for (size_t i = 0; rc == 0 && i < size; i++) {

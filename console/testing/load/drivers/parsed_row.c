@@ -56,7 +56,7 @@ void parsed_row_json(struct parsed_row *r, uint32_t column, const json_t *value)
 		parsed_row_text(r, column,
 				slice_of(json_string_value(value), json_string_length(value)));
 	} else if (json_is_real(value) && type->kind == DATA_DECIMAL) {
-		/* Of 12.3 the nearest double is a little more. */
+		/* Round to the column's scale: a double holds 12.3 only approximately. */
 		buf_clear(&r->buf);
 		buf_printf(&r->buf, "%.*f", (int)type->scale, json_real_value(value));
 		parsed_row_text(r, column, buf_slice(&r->buf));

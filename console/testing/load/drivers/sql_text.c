@@ -7,7 +7,7 @@
 /* Where exact decimals end: SQLite keeps them as floating-point numbers. */
 #define DROVER_DIGITS_MAX 15
 
-/* # is the length or the width. What is empty is written by put_type_of. */
+/* # stands for the length or width. Types with an empty entry are written by put_type_of. */
 static const char *const types[DATA_KINDS_N][3] = {
 	[DATA_BOOL] = {"TINYINT(1)", "BOOLEAN", "BOOLEAN"},
 	[DATA_TINY_INT] = {"TINYINT(#)", "SMALLINT", "TINYINT"},

@@ -84,7 +84,7 @@ static void put_columns(struct buf *b, enum sql_dialect d, const struct data_tab
 		sql_put_name(b, d, t->columns[i].name);
 		buf_put_text(b, " ");
 		sql_put_type(b, d, t, i, flags);
-		/* Old servers make a TIMESTAMP without NULL one that is never null. */
+		/* NULL is explicit, because old servers make a TIMESTAMP NOT NULL by default. */
 		buf_put_text(b, keyed && t->primary.n == 1 && i == t->key ? " PRIMARY KEY"
 				: t->columns[i].nullable		  ? " NULL"
 									  : " NOT NULL");
@@ -97,7 +97,8 @@ static void put_columns(struct buf *b, enum sql_dialect d, const struct data_tab
 
 void sql_put_create(struct buf *b, enum sql_dialect d, const struct data_table *t, unsigned flags)
 {
-	/* Other tables are written so that drover may fall back on SQLite's rules. */
+	/* For drover, tables without constraints avoid MySQL-only syntax, so that it can fall back
+	 * on SQLite's dialect. */
 	bool as_mysql = d == SQL_OF_MYSQL || (flags & SQL_BY_MYSQL_PORT && sql_has_constraints(t));
 
 	buf_put_text(b, "CREATE TABLE IF NOT EXISTS ");

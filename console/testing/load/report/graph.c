@@ -182,7 +182,7 @@ void graph_put(struct buf *b, const struct result_phase *p, enum graph_kind kind
 	int lines = kind == GRAPH_LATENCY ? 2 : 1;
 	double most = 0;
 
-	/* What is left at the end is often too short to give a rate. */
+	/* Omit a last interval that is too short to give a meaningful rate. */
 	if (kind <= GRAPH_OPS && g.n > 1 &&
 	    result_interval_width_ms(p, g.n - 1) < result_interval_width_ms(p, g.n - 2) / 2)
 		g.n--;

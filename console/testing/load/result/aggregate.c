@@ -76,7 +76,8 @@ struct aggregate_worker *aggregate_worker(struct aggregate *a, const char *name)
 	return w;
 }
 
-/* The newest of each kind of error, the most frequent first: which one ended it is not known. */
+/* Lists the newest message of each kind of error, the most frequent kind first, because it is not
+ * known which error ended the worker. */
 static void say_errors(const struct result *r, char *ret_why, size_t size)
 {
 	struct text t = text_in(ret_why, size);

@@ -55,7 +55,8 @@ static bool is_outage(const struct outages *o, const struct outage *s)
 {
 	if (length_us(s) < OUTAGE_US)
 		return false;
-	/* If the requests of this silence may be the only ones, nothing says how long one takes. */
+	/* All successes may be requests that waited in this silence: the normal duration of a
+	 * request is then unknown. */
 	if (o->successes <= o->most_waiting)
 		return o->successes == 0 || s == &o->present;
 	return length_us(s) >=

@@ -19,7 +19,7 @@ struct crew_watch {
 	struct hist all, recent;
 	uint64_t saved_us;
 	uint64_t failed;	       /* at the last look */
-	double owed[RESULT_KINDS_MAX]; /* operations not started that each kind is short of */
+	double owed[RESULT_KINDS_MAX]; /* credit of each kind in count_missed's weighted choice */
 };
 
 struct crew_watch *crew_watch_new(struct crew *c, struct result *r)
@@ -51,7 +51,7 @@ static void look(struct crew_watch *w, uint64_t now_us, struct load_counts *ret_
 		waiting += atomic_load_explicit(&c->members[i].waiting, memory_order_relaxed);
 	}
 	n.elapsed_us = now_us > c->counted_us ? now_us - c->counted_us : 0;
-	/* A slot that has only just come is no backlog. */
+	/* A time slot that became due within the last LOOK_MS does not count as backlog. */
 	uint64_t due_us = now_us - LOOK_MS * 1000;
 	n.behind = pace_behind(&c->pace, due_us < c->ends_us ? due_us : c->ends_us);
 	/* Requests that fail at once may never be seen waiting. */

@@ -97,8 +97,8 @@ static void read_group_v1(struct environment *v, const char *root, const char *c
 		limit_cpu(v, a, period_us);
 }
 
-/* The limits of all groups above count too. In a container the group's path may be that outside of
- * it, where there is nothing: then only the root is read, which is the container's own group. */
+/* Reads the limits of a cgroup and all its ancestors. In a container the path may be the host's and
+ * not exist: then only the root is read, which is the container's own cgroup. */
 static void read_groups(struct environment *v, const char *root, const char *controller,
 			char *group)
 {
@@ -160,7 +160,7 @@ static const char *type_name(long magic)
 	return NULL;
 }
 
-/* Of a directory that is still to be made, the one above it tells. */
+/* If the directory does not exist yet, uses its nearest existing ancestor. */
 static int stat_dir(const char *path, struct statfs *ret_fs)
 {
 	char above[4096];

@@ -141,7 +141,8 @@ int fill_parents_wait(struct fill_parents *p, struct crew_member *m, struct fill
 	const struct worker_options *o = m->crew->o;
 	int rc = 0;
 
-	/* Alone, the second attempt came after everything that was to come before it. */
+	/* Waiting is useless if this run fills no parent of the table, or if the only worker was
+	 * rejected again: its second attempt already followed all earlier batches. */
 	if (w->rejections &&
 	    (!has_parent_in_run(o, w->table) || (o->workers == 1 && w->rejections > 1)))
 		return err_set(e, ERR_REFUSED,

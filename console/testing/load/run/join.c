@@ -23,7 +23,7 @@
 #define RETRY_MS 500
 #define IN_BYTES_MAX 65536
 #define STAGE_MS 30000	/* how long a worker between stages looks for the coordinator */
-#define STOPPED_MS 2000 /* who is told to end does not wait longer for a coordinator */
+#define STOPPED_MS 2000 /* longest wait for a coordinator once the worker is told to stop */
 
 struct join {
 	char host[256], port[16], worker[64];
@@ -352,7 +352,7 @@ static void wait_changed(struct join *j, uint64_t at_most_us)
 	cond_wait_us(&j->changed, &j->lock, at_most_us < 100000 ? at_most_us : 100000);
 }
 
-/* Why it is of no use to wait any longer; 0: it is. Under the lock. */
+/* Returns an error if further waiting is useless, otherwise 0. Call it with the lock held. */
 static int hopeless(struct join *j, uint64_t begun_ms, uint32_t timeout_ms, struct err *e)
 {
 	uint64_t since_ms = j->alone_since_ms > begun_ms ? j->alone_since_ms : begun_ms;

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PAUSE_MS_MAX 300000 /* after a longer one, the others are not running any more */
+#define PAUSE_MS_MAX 300000 /* after a longer pause, the other workers have ended */
 
 int partial_open(struct partial *p, const char *metrics, const struct result *now, struct err *e)
 {
@@ -26,7 +26,7 @@ void partial_resume(struct partial *p, uint32_t worker, bool among_others)
 		result_phase_done(&r->mixed);
 	}
 	if (r->mixed.present && r->mixed.duration_ms == 0)
-		pause_ms = 0; /* it may not have begun yet */
+		pause_ms = 0; /* the mixed phase may not have begun yet */
 	struct result_phase *phase = r->mixed.present ? &r->mixed : &r->populate;
 	uint32_t from_ms = (uint32_t)phase->duration_ms;
 	phase->present = true;

@@ -138,8 +138,8 @@ static int check_parents(const struct prepare *p, const struct run_tables *all,
 	return 0;
 }
 
-/* Release 0.2.0 dropped every table. A schema that it could read still does so to a table whose
- * columns do not fit, unless foreign keys are involved. */
+/* Whether a table whose columns do not match the schema may be dropped. Release 0.2.0 dropped every
+ * table, so this stays allowed for schemas that it could read, unless foreign keys are involved. */
 static bool may_drop_misfits(const struct schema *s, const struct run_tables *all)
 {
 	bool newer = s->plausible || all->plan.related;
@@ -276,7 +276,7 @@ static int survey(const struct prepare *p, size_t range, struct tables_found *f,
 		return rc;
 	own |= p->options->coordinator != NULL;
 	if (!own && !(p->session->kind->traits & SOURCE_SINGLE_ROWS)) {
-		/* Whose rows they are cannot be seen: whatever is there already stays. */
+		/* This source cannot show which worker wrote the rows, so keep them all. */
 		*ret_again = true;
 		return 0;
 	}

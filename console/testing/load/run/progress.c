@@ -127,8 +127,8 @@ static void adopt(struct progress *p)
 	free(head);
 }
 
-/* What ends a table (source_kind.finish) may not have happened: that needs a connection which has
- * written to it. So the last batch is sent again. */
+/* Marks the last batch of each range to be sent again: source_kind.finish may not have been called,
+ * and it needs a connection that has written to the table. */
 static void reopen_ends(struct progress *p)
 {
 	for (size_t i = 0; i < p->ranges_n; i++) {
@@ -208,7 +208,8 @@ int progress_begin(struct progress *p, struct err *e)
 	count_left(p);
 	p->taken = p->turn = 0;
 	p->state = PROGRESS_NEW;
-	/* The size becomes right last: until then the file counts as another test's. */
+	/* The file gets its full size only with the last write. A half-written one therefore counts
+	 * as another test's. */
 	if (ftruncate(p->fd, 0) < 0)
 		return err_sys(e, ERR_IO, errno, "cannot write %s", p->path);
 	rc = write_at(p, FIRST_LINE, strlen(FIRST_LINE), 0, e);

@@ -93,8 +93,8 @@ int roll_come(struct roll *r, const char *name, uint64_t now_ms, uint32_t *ret_w
 	struct aggregate_worker *a = entry(r, number - 1);
 	if (a->state == WORKER_MISSING || (a->state == WORKER_RUNNING && !w->present))
 		roll_tell(r, "%s has reconnected", a->name);
-	/* One that had ended and comes again, as a container that is started anew, is only heard
-	 * when it sends a newer result. */
+	/* A worker that had ended and reconnects, such as a restarted container, keeps its state
+	 * until it sends a newer result. */
 	if (a->state == WORKER_AWAITED || a->state == WORKER_MISSING)
 		a->state = WORKER_RUNNING;
 	a->why[0] = 0;
@@ -192,7 +192,7 @@ int roll_result(struct roll *r, uint32_t worker, struct result *take_result, str
 	return rc;
 }
 
-/* All that are still to be waited for are ready, and there is one. */
+/* Whether there are workers still under way, and all of them are ready for the phase. */
 static bool all_ready(const struct roll *r, int phase)
 {
 	bool one = false;

@@ -146,7 +146,7 @@ static void process_ended(struct run *r, uint32_t worker, int status)
 			 p->restarts, RUN_RESTARTS_MAX);
 }
 
-/* Looks who has ended, and starts again who is due. Returns how many run or will. */
+/* Reaps ended workers and restarts those that are due. Returns how many run or await a restart. */
 static uint32_t look_after(struct run *r)
 {
 	uint32_t n = 0;

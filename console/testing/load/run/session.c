@@ -38,7 +38,7 @@ int session_ready(struct session *s, struct err *e)
 	return s->source ? 0 : s->kind->open(&s->source, s->options, e);
 }
 
-/* xorshift64*; the high half of a product is even for every n below 2^32, and near it above. */
+/* xorshift64*, scaled by a multiplication: uniform for n below 2^32, and nearly so above. */
 uint64_t session_random(struct session *s, uint64_t n)
 {
 	uint64_t x = s->random;

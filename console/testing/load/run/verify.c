@@ -11,7 +11,7 @@
 #define LOOK_ROWS 1024 /* number of rows after which is asked whether to go on */
 
 enum fault { MISSING, DIFFERING, ADDITIONAL, FAULTS };
-/* So that each kind is shown, however often the others occur. */
+/* Examples shown of each kind of fault, so that a frequent kind cannot crowd out the others. */
 static const unsigned shown[FAULTS] = {4, 3, 3};
 
 struct verify {

@@ -232,7 +232,7 @@ static int mix(struct worker *w, struct err *e)
 	return o->workload ? workload_mix_run(&m, w->result, e) : mix_run(&m, w->result, e);
 }
 
-/* Rows that stay hold what earlier updates have written. */
+/* If existing rows are kept, they hold earlier updates, so the old ledger must match this run. */
 static int check_ledger(struct worker *w, struct err *e)
 {
 	struct mix m = mix_of(w);
@@ -276,7 +276,7 @@ static void forget_surplus(const struct worker *w)
 	} while (unlink(path) == 0);
 }
 
-/* What an earlier run has left must not be taken for this one's. */
+/* Resumes an unfinished run, or discards old state that would be mistaken for this run's. */
 static void forget_or_resume(struct worker *w)
 {
 	if (progress_state(w->progress) == PROGRESS_UNFINISHED) {
@@ -390,7 +390,7 @@ static void complete(struct worker *w, int rc, const struct err *why)
 		t->rows = progress_rows(w->progress, i);
 	}
 	add_earlier(w);
-	/* What ended the run may have been counted already: then only its text is the newest. */
+	/* If the fatal error's code was counted already, only update its message. */
 	if (rc) {
 		bool counted = false;
 		for (size_t i = 0; i < r->errors_n; i++)

@@ -33,7 +33,8 @@ static int attempt(struct crew_member *m, void *ctx, struct err *e)
 	uint64_t timeout_ms = m->session.options->timeout_ms, begun_ms = clock_mono_ms();
 	int rc = sql_workload_attempt(caller_of(m), m->session.source, &op->rows, e);
 
-	/* Each driver has its own error for that. PostgreSQL is told to cancel a tenth earlier. */
+	/* Recognize a timeout by the elapsed time, since each driver has its own error for it.
+	 * PostgreSQL's statement_timeout is a tenth shorter than --timeout. */
 	if (!session_is_temporary(rc) || clock_mono_ms() - begun_ms < timeout_ms - timeout_ms / 10)
 		return rc;
 	e->code = rc == ERR_UNKNOWN_OUTCOME ? rc : ERR_TIMEOUT;

@@ -121,7 +121,7 @@ struct sql_reading {
 	struct sql_workload *w;
 	uint32_t visible[SQL_VARIABLES_MAX], visible_n; /* a stack of the variables in scope */
 	struct sql_template template;
-	bool writes; /* the current operation */
+	bool writes; /* the operation being read may change data */
 };
 
 /* Reads the mapping 'parameters' of an action, and makes its names visible. */
@@ -160,7 +160,7 @@ struct sql_caller {
 	struct prng random;  /* restarts at operation_seed for each attempt */
 	uint32_t operation;
 	uint64_t operation_seed;
-	bool committed; /* the current operation, and it skipped nothing */
+	bool committed; /* the current operation has committed changes, and skipped nothing */
 	struct sql_slot *slots;
 	struct sql_maker *makers;
 	struct rows **tables;

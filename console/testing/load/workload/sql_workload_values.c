@@ -215,7 +215,8 @@ static int generate_row(struct sql_caller *c, uint32_t variable, struct err *e)
 		row = permutation_at(&g->order, row);
 	if (v->distribution == DISTRIBUTION_SCRAMBLED_ZIPF && v->skew > 0)
 		row = mix_below(mix_at(c->options.rows.seed, row), count);
-	/* Only its own inserts are certain to be there; the filled rows come after them. */
+	/* Rank this caller's own inserts first, newest first, and then the filled rows. Other
+	 * callers' inserts are not certain to exist. */
 	if (v->distribution == DISTRIBUTION_LATEST) {
 		const struct sql_position *p =
 			g->counter == SQL_NONE ? NULL : &c->positions[g->counter];

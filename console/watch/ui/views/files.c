@@ -50,7 +50,8 @@ static void keep_most(uint64_t *number, const json_t *object, const char *key)
 	*number = n > *number ? n : *number;
 }
 
-/* Each node tells what it knows of a file system; who leads its group knows most. */
+/* Takes the maximum of each count over all nodes; the leader of a file system's group knows
+ * most. */
 static void collect(const struct ui *ui, struct files *f)
 {
 	f->n = 0;
@@ -144,8 +145,8 @@ static void draw(struct ui *ui, void *state, struct pane p)
 			 "'drover fs create docs' creates one; see man drover-fs.");
 		return;
 	}
-	/* The file systems come first: they are what can need care. Half of the room is theirs if
-	 * there are many. */
+	/* File systems come first, since they may need attention. If there are many, they get at
+	 * least half of the height. */
 	int room = p.h - nodes - 3 > p.h / 2 ? p.h - nodes - 3 : p.h / 2;
 	int shown = (int)f->n < room - 1 ? (int)f->n : room - 1;
 	put_titles(p, "FILE SYSTEM", of_volume, 4);

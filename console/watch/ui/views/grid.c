@@ -11,7 +11,7 @@
 #define CELL_BYTES_MAX 4096 /* longer than any line of a terminal */
 #define WIDE 32		    /* maximum width of a column if not all columns fit */
 #define VALUE_BYTES_MAX (4u << 20)
-#define LAST_WIDTH 60 /* columns with a rank make way for so much of the last one */
+#define LAST_WIDTH 60 /* most width that a column claims before ranked columns are dropped */
 
 static void measure(struct grid *g, const json_t *row, struct buf *cell)
 {

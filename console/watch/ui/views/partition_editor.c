@@ -153,7 +153,7 @@ static void draw_shapes(struct ui *ui, const struct editor *v, struct pane p, in
 	static const struct {
 		const char *name;
 		unsigned key;
-		int shape; /* -1: only a way to sides */
+		int shape; /* -1: not a shape, only a shortcut that assigns sides */
 	} shapes[] = {
 		{"leader alone", 'l', -1},	{"halves", 'h', -1},
 		{"one way", 'o', PLAN_ONE_WAY}, {"ring", 'r', PLAN_RING},

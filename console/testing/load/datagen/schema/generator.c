@@ -97,7 +97,8 @@ static int read_int_range(const struct making *m)
 	return rc ? rc : set_range(m, first, end, number_powers[scale]);
 }
 
-/* Ranges that include both ends contain what lies between the digits' steps. */
+/* Reads `min` and `max` as multiples of 10^-scale, rounding both towards the inside of the
+ * range. */
 static int read_ends(const struct making *m, uint32_t scale, int64_t *ret_first, int64_t *ret_end)
 {
 	int cut;
@@ -116,8 +117,8 @@ static bool fits_digits(int64_t first, int64_t end, int64_t limit)
 	return first > -limit && first < limit && end > -limit && end < limit;
 }
 
-/* Reals get as few digits as give a range many values, so that every database returns them as they
- * were. */
+/* Reals get the fewest decimal places that still give the range many values, so that every database
+ * returns them unchanged. */
 static int read_real_range(const struct making *m)
 {
 	const struct data_type *type = &m->column->type;
@@ -155,8 +156,8 @@ static int read_sequential(const struct making *m)
 	return rc;
 }
 
-/* Whether all texts of a pattern are values of an enum. Patterns with many texts are seen to leave
- * it soon. */
+/* Checks that a pattern produces only values of the enum. A sample suffices: a pattern with many
+ * possible results soon produces one that is not in the enum. */
 static int check_enum(const struct making *m, const struct pattern *p)
 {
 	enum { TRIED = 1000 };
@@ -234,7 +235,7 @@ static int read_time_range(const struct making *m)
 		return set_range(m, start, end, DAY_US);
 	}
 	if (start <= end && !of_day && (kind == DATA_TIME || kind == DATA_TIME_TZ)) {
-		/* Only the time of day is left of them. */
+		/* For a TIME column, only the time of day of `start` and `end` counts. */
 		bool whole = end - start >= DAY_US;
 		start = (start % DAY_US + DAY_US) % DAY_US;
 		end = (end % DAY_US + DAY_US) % DAY_US;
@@ -435,7 +436,7 @@ int schema_read_named_generator(const struct schema_reading *r, const struct dat
 
 	if (!word)
 		return schema_refuse(r, t, "a generator needs a name: {type: uuid_v4}");
-	/* The word null is one here. */
+	/* An unquoted null is accepted here, as a generator's name. */
 	if (word->kind != TREE_TEXT || !*word->text)
 		return schema_refuse(r, word, "the type of a generator must be a word");
 	m.word = word->text;

@@ -75,7 +75,8 @@ static bool is_same_link(const struct key_part *a, const struct key_part *b)
 	       memcmp(columns.at, a->referenced.at, columns.n * sizeof columns.at[0]) == 0;
 }
 
-/* Gives a link the scope that the first digit of its parent stands for, if there is one. */
+/* If the first digit of the parent's key is itself a link, and `link` refers to all its columns,
+ * makes the corresponding link of t (adding it if needed) the scope of `link`. */
 static int add_scope(const struct schema_reading *r, struct data_table *t, struct key_part *link)
 {
 	for (const struct key_part *d = link->parent->parts; d; d = d->next) {
@@ -143,7 +144,8 @@ static int add_scopes(const struct schema_reading *r, struct data_table *t)
 		if (!rc && !wide->scope && !narrow->scope)
 			rc = refuse_shared(r, t, narrow, wide);
 	}
-	/* What a link has in common with the primary key can then be a digit. */
+	/* A link that partly overlaps the primary key gets a scope too, so that the shared columns
+	 * can become a digit of that key. */
 	for (struct key_part *p = t->parts; p && !rc; p = p->next) {
 		if (is_outermost(t, p) && overlap(&p->columns, &t->primary) &&
 		    !schema_columns_within(&p->columns, &t->primary))
@@ -152,7 +154,8 @@ static int add_scopes(const struct schema_reading *r, struct data_table *t)
 	return rc;
 }
 
-/* Makes a link the source of its columns, except those that its scope or the row itself has. */
+/* Lets a link generate its columns, except those of its scope and those that refer to
+ * themselves. */
 static int take_columns(const struct schema_reading *r, struct data_table *t, struct key_part *link)
 {
 	for (uint32_t i = 0; i < link->columns.n; i++) {

@@ -66,7 +66,8 @@ static int choose_key(const struct planning *p)
 			continue;
 		if (all.n < SCHEMA_KEY_MAX)
 			all.at[all.n++] = i;
-		/* Times lose the least by being unique. */
+		/* Prefer a unique column, then a time, whose values suffer least from being made
+		 * unique. */
 		int fit = c->unique					 ? 3
 			  : !is_open(p, i) || !has_many_values(&c->type) ? 0
 			  : cell_kind_of(c->type.kind) == CELL_TIME	 ? 2
@@ -142,8 +143,8 @@ static int place_column(struct planning *p, uint32_t column, enum key_role role)
 	return 0;
 }
 
-/* Whether a column has a known number of different values. Times and amounts have so many that a
- * counter after them would never count. */
+/* Whether a column has a known number of distinct values. Times and decimals cannot precede a
+ * counter: they have so many values that the counter would never advance. */
 static bool can_be_digit(const struct planning *p, uint32_t column, bool before_counter)
 {
 	const struct data_column *c = &p->t->columns[column];
@@ -196,7 +197,8 @@ static bool can_count(const struct planning *p, uint32_t column)
 	       generator_can_be_unique(c->generator, &c->type);
 }
 
-/* Integers and short texts begin again in each run. Other values are unique in the whole table. */
+/* Makes a column the last part of a key. Integers and short strings count from the start in each
+ * run (key_part.h); other values are unique in the whole table. */
 static int place_counter(struct planning *p, uint32_t column)
 {
 	struct data_column *c = &p->t->columns[column];
@@ -323,8 +325,9 @@ static int plan_keys(struct planning *p)
 	return rc;
 }
 
-/* (shop, parent) -> (shop, id) stays within the run of the digit that determines the shop. If no
- * digit does, the row itself is the only one that is known to have the same. */
+/* Restricts a self-reference such as (shop, parent) -> (shop, id) to the run of the digit that
+ * determines the shop. Without such a digit each row refers to itself, since no other row is known
+ * to have the same shop. */
 static void confine(const struct planning *p, struct key_part *link)
 {
 	for (uint32_t i = 0; i < link->columns.n && link->role == KEY_RANDOM; i++) {

@@ -163,7 +163,8 @@ static int adjust_text(const struct schema_reading *r, const struct data_column 
 	return 0;
 }
 
-/* Unique integers count, and unique texts give up their usual form if the column is too short. */
+/* Unique integers become a sequence. Unique strings become the plain row number if their usual
+ * pattern is too long for the column. */
 static int adjust_unique(const struct schema_reading *r, const struct data_column *c,
 			 const struct type_hint *hint, struct generator *g)
 {

@@ -212,7 +212,7 @@ static int constrain(const struct schema_reading *r, uint32_t table, uint32_t co
 	return 0;
 }
 
-/* Checks what only together makes no sense. */
+/* Rejects settings of a column that are valid alone but conflict with each other. */
 static int check(const struct schema_reading *r, const struct data_table *t,
 		 const struct data_column *c, const struct draft *d)
 {

@@ -128,7 +128,7 @@ static struct field take_field(struct slice *line, char separator)
 	return (struct field){slice_of(p, (size_t)(to - p)), quoted, last};
 }
 
-/* The first of the usual ones that is not in quotes. */
+/* Returns the first comma, semicolon or tab outside quotes; a comma if there is none. */
 static char find_separator(struct slice line)
 {
 	bool quoted = false;

@@ -85,8 +85,8 @@ static bool mentions(const char *sql, const char *name)
 	return false;
 }
 
-/* A unique index that is left out, such as one on lower(email), still applies to the existing
- * table. One of its columns without repeats most likely satisfies it. */
+/* A unique index that the schema file omits, such as one on lower(email), still applies to the
+ * existing table. Making one of its columns unique most likely satisfies it. */
 static void satisfy(struct found_table *t, const struct found_key *k)
 {
 	const char *list = strchr(k->definition, '(');

@@ -51,7 +51,7 @@ static const char mysql_hidden[] =
 	" AND NOT EXISTS (SELECT 1 FROM information_schema.table_constraints"
 	"  WHERE table_schema = database())";
 
-/* Each server executes only its own comment, and MySQL 5.7 neither. */
+/* Conditional comments: MariaDB runs the first, MySQL 8.0.16+ the second, MySQL 5.7 neither. */
 static const char mysql_checks[] =
 	"SELECT '', '' FROM dual WHERE false"
 	" /*M! UNION ALL SELECT table_name, concat('CHECK (', check_clause, ')')"

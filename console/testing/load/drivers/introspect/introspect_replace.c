@@ -7,7 +7,8 @@
 
 /* --- deciding --- */
 
-/* Whether a table has anything that drover load never creates, or only together with its mark. */
+/* Whether a table belongs to an application: it lacks the SQL_MARK comment, and has features that
+ * drover load never creates in a table without that mark. */
 static bool is_an_applications(const struct found_table *t)
 {
 	bool more = t->commented || t->notes;
@@ -58,7 +59,8 @@ static bool is_declared(const struct found_key *k, const struct data_table *t,
 	return declared;
 }
 
-/* Whoever adds an index to a generated table wants the next run to measure it. */
+/* Keeps the definition of a generated table to which the user has added something, such as an
+ * index, because the next run is meant to measure that. */
 static void note_additions(const struct found_database *d, const struct found_table *found,
 			   const struct data_table *t, struct replace_plan *plan)
 {
@@ -287,7 +289,7 @@ int introspect_compare(const struct found_database *d, struct table_list tables,
 		}
 		for (uint32_t k = 0; found && k < t->foreigns_n; k++) {
 			const struct data_foreign *f = &t->foreigns[k];
-			/* Another worker may be about to close a cycle. */
+			/* A key that closes a cycle is added later, perhaps by another worker. */
 			bool later = found->marked && f->parent->rank > t->rank;
 			if (!later && !has_key(found, t, &f->columns, FOUND_FOREIGN, f->parent))
 				return refuse(found, t, "foreign key", &f->columns, e);

@@ -78,8 +78,8 @@ static void put_names(struct buf *b, const struct found_key *k, bool referenced)
 	buf_put_text(b, "]");
 }
 
-/* Whether a foreign key determines the column. SQLite lets it have any type, so there it inherits
- * one that differs. */
+/* Whether a foreign key determines the column. SQLite allows its type to differ from the parent's;
+ * put_column then omits the type, so that the column inherits the parent's. */
 static bool refers(const struct found_table *t, const struct found_column *c, bool *ret_same_type)
 {
 	for (const struct found_key *k = t->keys; k; k = k->next) {

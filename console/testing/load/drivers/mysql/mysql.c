@@ -50,7 +50,7 @@ static int fail(const struct data_table *t, int rc, struct err *e)
 	return e ? err_wrap(e, "table '%s'", t->name) : rc;
 }
 
-/* What was sent may have been done. */
+/* Reports a failed write. After a lost connection its outcome is unknown. */
 static int fail_write(const struct data_table *t, int rc, struct err *e)
 {
 	fail(t, rc, e);
@@ -460,7 +460,8 @@ static int write_rows(struct mysql *m, struct mysql_table *t, const struct sourc
 		return mysql_run(&m->link, slice_str("COMMIT"), e);
 	if (begun && rc != ERR_CLOSED)
 		mysql_run(&m->link, slice_str("ROLLBACK"), NULL);
-	/* Only writing again helps then; whoever does so already must see the error. */
+	/* After a partial write, ERR_CLOSED makes the caller repeat the batch with `again`. If this
+	 * already is the repetition, return the real error. */
 	return rc && written && !whole && !batch->again ? ERR_CLOSED : rc;
 }
 

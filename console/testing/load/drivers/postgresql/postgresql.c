@@ -9,8 +9,8 @@
 #include <string.h>
 
 #define CHUNK_BYTES (32u << 10) /* sent at once, while the next ones are made */
-/* The server prepares room for up to 1,000 rows for each COPY, which takes time that grows with
- * their square. Batches that are not much larger take less of it in parts. */
+/* For each COPY the server allocates space for up to 1,000 rows, in time quadratic in their number.
+ * Batches of up to PARTS_ROWS_MAX rows are therefore faster as several smaller COPYs. */
 #define PART_ROWS 500
 #define PARTS_ROWS_MAX 2000
 #define STATEMENT_BYTES_MAX (1u << 20)
@@ -426,7 +426,7 @@ static int scan(struct source *s, const struct data_table *t,
 		libpq.free(line);
 		pool_clear(&space);
 		if (rc) {
-			/* What is still to come cannot be left out in another way. */
+			/* Reconnecting is the only way to skip the rest of the COPY. */
 			connect_again(p, NULL);
 			break;
 		}

@@ -16,7 +16,7 @@ static const struct address_form form = {
 enum { HOST, HOSTADDR, PORT, LISTS_N };
 static const char *const list_names[LISTS_N] = {"host", "hostaddr", "port"};
 
-/* Where an option's value is; NULL there: not given. */
+/* Returns a pointer to an option's value (NULL if not given); adds the option if needed. */
 static const char **option(struct pg_address *a, const char *name)
 {
 	size_t i = 0;
@@ -33,7 +33,7 @@ static void set_default(struct pg_address *a, const char *name, const char *valu
 		*option(a, name) = value;
 }
 
-/* libpq would go there instead of to the given host. */
+/* Rejects environment variables that would make libpq connect to another host. */
 static int check_environment(struct err *e)
 {
 	static const char *const names[] = {"PGHOSTADDR", "PGSERVICE"};

@@ -11,7 +11,7 @@
 #include <string.h>
 
 static const struct {
-	const char *state; /* or its beginning */
+	const char *state; /* a SQLSTATE or a prefix of one */
 	int code;
 } codes[] = {
 	{"40001", ERR_CONFLICT}, /* serialization failure */
@@ -350,7 +350,8 @@ int pg_connect(struct pg_link *l, const struct connect_options *o, const char *d
 		*e = failed;
 	if (rc)
 		return *ret_missing ? 0 : rc;
-	/* The server gives up first, so that it is known that nothing was done. */
+	/* The server times out before the client, so that a timeout has a known outcome: not
+	 * done. */
 	snprintf(settings, sizeof settings,
 		 "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET client_encoding = 'UTF8'; "
 		 "SET bytea_output = 'hex'; SET extra_float_digits = 3; "

@@ -88,9 +88,9 @@ static int close_cycles(struct postgresql *p, const struct data_table *t, struct
 	return conclude(p, rc, e);
 }
 
-/* A key that is made when all rows are there takes half the time of one that grows with them. That
- * it is still to be made is written in the table's comment, so that it is known after a restart,
- * and that nobody else's table gets one. */
+/* Building the primary key after the fill takes half the time of maintaining it during the fill.
+ * The table's comment records that the key is pending, so that this survives a restart and no key
+ * is added to somebody else's table. */
 int postgresql_create(struct postgresql *p, const struct data_table *t, bool key_later,
 		      struct err *e)
 {
