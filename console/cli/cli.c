@@ -180,7 +180,7 @@ static bool trust_nodes(void *ctx, struct link_identity *claimed, enum link_purp
 	return false;
 }
 
-/* Whoever has the authority's key is not locked out by an expired certificate. */
+/* Renews the user's expired certificate, which is possible if the CA key is on this machine. */
 static bool renew_own_certificate(const struct cli *cli)
 {
 	const struct cluster_conf *conf = cli->conf;

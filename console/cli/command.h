@@ -62,9 +62,11 @@ struct command {
 	const char *details;	  /* more for --help, may be NULL */
 	const struct flag *flags; /* ends with name NULL; may be NULL */
 	int (*run)(struct cli *cli);
-	/* A first argument that makes it change nothing; "": no argument does; NULL: none. */
+	/* The first argument with which the command only reads; "": it only reads when called
+	 * without arguments; NULL: neither. */
 	const char *reads;
-	bool (*asks_password)(const struct cli *cli); /* and so needs the terminal; may be NULL */
+	/* Whether this call prompts for a password, and so needs the terminal; may be NULL. */
+	bool (*asks_password)(const struct cli *cli);
 	/* A command of several words is a group and its parts: "load" has "load run" and others.
 	 * A group with `run` runs if no part is named. Ends with NULL; NULL: it is no group. */
 	const struct command *const *parts;

@@ -18,7 +18,7 @@ int running_load_begin(const char *address)
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0)
 		return -1;
-	/* Somebody may just be looking (running_load_find). */
+	/* Retries, because running_load_find() may be holding the lock for a moment. */
 	for (int i = 0; i < 5 && flock(fd, LOCK_EX | LOCK_NB); i++)
 		usleep(2000);
 	if (flock(fd, LOCK_EX | LOCK_NB) || ftruncate(fd, 0) ||
@@ -31,8 +31,8 @@ int running_load_begin(const char *address)
 
 void running_load_end(int fd)
 {
-	/* The file stays: if it were removed, another test could hold the lock of a file that is
-	 * gone. Without the lock nobody believes it. */
+	/* The file is not removed, or another test could end up locking a deleted file. Readers
+	 * ignore it while it is unlocked. */
 	if (fd >= 0)
 		close(fd);
 }

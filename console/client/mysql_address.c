@@ -23,7 +23,7 @@ static const struct address_form form = {
 #define VERIFY_CA "verifyservercertificate ssl-verify-cert"
 #define VERIFY_HOST "ssl-verify-identity ssl-verify-server-cert"
 
-/* Options with a fixed set of values. Those without an effect describe what is always so. */
+/* Options with a fixed set of values. NO_EFFECT: the value asks for what is done anyway. */
 static const struct {
 	const char *names, *values;
 	int tls;
@@ -149,7 +149,7 @@ static int take_option(void *ctx, const char *name, const char *value, struct er
 		return take_timeout(a, name, value, 1, e);
 	if (among(name, "connecttimeout"))
 		return take_timeout(a, name, value, 1000, e);
-	/* Unlike MySQL's JDBC driver, MariaDB's verifies the server then. */
+	/* With useSSL=true, MariaDB's JDBC driver verifies the server, unlike MySQL's. */
 	if (among(name, "usessl") && among(value, "true") && among(a->url.scheme, "mariadb"))
 		ask_for(p, MYSQL_TLS_VERIFY_IDENTITY);
 	return take_choice(p, name, value, e);

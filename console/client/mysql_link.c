@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define CONNECT_SECONDS_MAX 20 /* also where answers may take longer */
+#define CONNECT_SECONDS_MAX 20 /* even if the timeout for responses is longer */
 
 /* The server's numbers and those of the library, which begin with 2000. */
 static const struct {
@@ -236,8 +236,8 @@ static int set_session(struct mysql_link *l, uint32_t timeout_ms, struct err *e)
 
 	if (rc)
 		return rc;
-	/* The server gives up first, so that it is known that nothing was done. drover has a limit
-	 * of its own. */
+	/* Makes a lock wait time out on the server before the client gives up, so that the
+	 * statement is known to have failed. drover has a limit of its own. */
 	snprintf(statement, sizeof statement, "SET innodb_lock_wait_timeout = %u",
 		 timeout_ms < 2000 ? 1 : timeout_ms / 1000 - 1);
 	mysql_run(l, slice_str(statement), NULL);

@@ -30,8 +30,8 @@ int mysql_link_connect(struct mysql_link *l, const struct mysql_address *a, uint
 void mysql_link_close(struct mysql_link *l);
 /* Whether the library, which must be loaded, exempts this address from VERIFY_IDENTITY. */
 bool mysql_link_skips_host_name(const struct mysql_address *a);
-/* Ends the stream of a result, the rest of which would be read while it is freed. Only closing is
- * possible then. */
+/* Shuts down the socket, so that freeing a partly read result does not read the rest of it.
+ * Afterwards the link can only be closed. */
 void mysql_link_cut(struct mysql_link *l);
 
 int mysql_choose(struct mysql_link *l, const char *database, struct err *e);

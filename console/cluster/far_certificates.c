@@ -132,7 +132,8 @@ static int sign_renewals(struct cert_job *j, struct err *e)
 	return cert_renewals_issue(j->conf->id, j->authority, j->ca, &j->request, &j->renewals, e);
 }
 
-/* Whoever asks for a short certificate does not want years of them signed. */
+/* Signs a certificate and its renewals. A short-lived one gets no renewals, which would extend it
+ * by years. */
 static int sign_all(struct cert_job *j, uint64_t for_s, struct err *e)
 {
 	int rc = sign_certificate(j, for_s, e);

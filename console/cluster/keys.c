@@ -356,7 +356,7 @@ static int write_down(struct cli *cli, const struct keys_owner *o, const uint8_t
 		rc = cluster_edit_key(conf->path, "node", id, key, e);
 	}
 	for (uint32_t i = 0; i < conf->nodes_n && rc == 0; i++) {
-		/* Of a node on another host, the copy that deploy installs. */
+		/* For a node on another host, edit the local copy that `deploy` installs. */
 		if (conf_is_here(&conf->nodes[i]))
 			snprintf(path, sizeof path, "%s/agent.ini", conf->nodes[i].dir);
 		else

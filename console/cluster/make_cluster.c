@@ -374,9 +374,9 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 	if (rc == 0 && o->image)
 		rc = compose_write(c, e);
 	for (uint32_t i = 0; rc == 0 && o->image && i < c->nodes_n; i++) {
-		/* Of an earlier cluster in this directory, whose files are gone. */
+		/* Removes any container left by an earlier cluster in this directory. */
 		container_remove(&c->nodes[i], NULL);
-		/* Compose may be what starts them. */
+		/* Sets the owner now, because Compose may start the container and will not. */
 		rc = container_give_dir(&c->nodes[i], &owner, e);
 	}
 	if (o->image)

@@ -31,8 +31,8 @@ struct make_options {
 /* ERR_INVALID: a number is out of range. ERR_EXISTS: some of the files exist, and nothing is
  * written. After any other failure, the files written so far are removed. */
 int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, struct err *e);
-/* The same checks of the numbers, and the same directory: makes it and returns its real path, of
- * CONF_PATH_MAX bytes at most. */
+/* Two steps of make_cluster(): the first checks the numbers in the options; the second creates the
+ * directory and returns its real path, of at most CONF_PATH_MAX bytes. */
 int make_cluster_check(const struct make_options *o, struct err *e);
 int make_cluster_dir(const char *dir, char *ret_dir, struct err *e);
 /* Makes a secret key file, which must not exist. */

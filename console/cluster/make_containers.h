@@ -11,9 +11,9 @@
 
 #define CONTAINERS_PREFIX_MAX 12 /* "255.255.255" */
 
-/* The part of a subnet (a.b.c.0/24) that all its addresses share. If subnet is NULL, a free one is
- * chosen; `dir` decides with which one the search begins, so that clusters that were not started
- * yet differ too. ERR_INVALID, ERR_EXISTS: this machine uses it already. */
+/* Returns the "a.b.c" of a subnet a.b.c.0/24. If subnet is NULL, chooses a free one, starting the
+ * search at a hash of `dir`, so that clusters that have not been started yet get different ones.
+ * ERR_INVALID, ERR_EXISTS: this machine uses it already. */
 int containers_subnet(const char *subnet, const char *dir, char ret_prefix[CONTAINERS_PREFIX_MAX],
 		      struct err *e);
 
@@ -27,8 +27,9 @@ void containers_listen(struct agent_conf *a, bool tls);
 /* Where the other nodes reach its `rpc`. */
 void containers_inner_rpc(const struct conf_node *node, char ret_rpc[CONF_ADDRESS_MAX]);
 
-/* Makes a new node of a cluster of containers one, like the first. If PREFIX.10+N is beyond
- * the addresses for nodes (console/cluster/control/container_network.h), it gets a free one. */
+/* Makes a new node a container with the first node's image, network and options. If PREFIX.10+N is
+ * beyond the addresses for nodes (console/cluster/control/container_network.h), it gets a free
+ * one. */
 void containers_join(const struct cluster_conf *c, struct conf_node *node);
 /* Gives a new proxy the nodes' image and the highest free address of their network. ERR_INVALID:
  * the nodes are not containers. */

@@ -34,7 +34,7 @@ int kubernetes_check_namespace(const char *namespace, struct err *e);
 
 /* Makes a name for objects of Kubernetes from a directory's name, which may be anything. */
 #define KUBERNETES_NAME_MAX \
-	41 /* Pods, Services and labels have it with something behind, 63 at most */
+	41 /* Pods, Services and labels add a suffix, and are limited to 63 characters */
 void kubernetes_name(const char *dir, char ret_name[KUBERNETES_NAME_MAX]);
 
 #endif

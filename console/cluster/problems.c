@@ -20,8 +20,8 @@ static void settle(const struct cluster_node *node, struct group_status *at,
 	group_status_late(at, json_field_count(told, "lag_entries"),
 			  json_field_real(told, "lag_ms"));
 	if (at->leader != leader->conf->id) {
-		/* The index of such a node does not change, so the time between the two answers
-		 * does not matter. */
+		/* A node that does not follow this leader gets no entries, so its index can be
+		 * compared with the leader's although the two responded at different times. */
 		double unheard_ms =
 			json_field_real(about(leader->status, "peers", node->conf->id), "heard_ms");
 		if (leads->committed > at->applied + at->lag_entries)

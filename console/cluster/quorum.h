@@ -18,7 +18,7 @@ unsigned quorum_responding(const struct cluster_view *view, unsigned group); /* 
  * may be unreachable. */
 const struct cluster_node *quorum_reported_leader(const struct cluster_view *view, unsigned group);
 enum quorum_evidence quorum_of_group(const struct cluster_view *view, unsigned group);
-/* That of the first group with the worst. */
+/* The worst evidence of any group; *ret_group is the first group that has it. */
 enum quorum_evidence quorum_of_cluster(const struct cluster_view *view, unsigned *ret_group);
 
 #endif

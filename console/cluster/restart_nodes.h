@@ -12,8 +12,8 @@
  * verb: "restart", for questions. */
 int restart_nodes(struct cli *cli, struct node_set *set, const char *verb, bool new_program);
 
-/* Asks whether to do it, if the cluster loses its quorum meanwhile; restart_nodes does so itself,
- * for whoever changes nothing before. false: *ret_code is the command's exit code. */
+/* Asks for confirmation if the restart would lose the quorum. restart_nodes() asks too, so call
+ * this only to ask before making other changes. false: *ret_code is the command's exit code. */
 bool restart_consent(struct cli *cli, const struct node_set *set, const char *verb, int *ret_code);
 
 #endif

@@ -269,7 +269,8 @@ static int await_starting(struct cli *cli, struct starting *pending, size_t n, u
 
 	while ((n = drop_dead(pending, n)) > 0 && !cli_interrupted()) {
 		uint64_t left_ms = begun_ms + timeout_ms - now_ms;
-		/* Each attempt connects anew, so a slow host or link needs ever longer ones. */
+		/* Each attempt connects anew, so its timeout grows, to allow for a slow host or
+		 * link. */
 		uint64_t attempt_ms = 300 + (now_ms - begun_ms) / 2;
 		int rc = drop_answering(cli, pending, &n, begun_ms,
 					(uint32_t)(left_ms < attempt_ms ? left_ms + 1 : attempt_ms),
@@ -322,7 +323,7 @@ static int start_all(struct cli *cli, const struct node_set *set,
 
 	for (uint32_t i = 0; rc == 0 && i < set->n; i++)
 		rc = check_agent_file(set->nodes[i], scratch, e);
-	/* What keeps all from starting is said once. */
+	/* A missing container engine is reported once here, not for each node. */
 	for (uint32_t i = 0; rc == 0 && i < set->n; i++)
 		rc = set->nodes[i]->control == CONF_CONTROL_CONTAINER ? engine_choose(&engine, e)
 								      : 0;

@@ -59,7 +59,8 @@ static int round_of(struct cli *cli, const struct conf_node *to, int64_t only, u
 		uint32_t leader = (uint32_t)json_field_int(json_array_get(groups, g), "leader_id");
 		if (only >= 0 && (size_t)only != g)
 			continue;
-		/* Asking it to hand over to itself starts its hold; older releases refuse that. */
+		/* A transfer to the current leader starts the hold during which the balancer leaves
+		 * it in place (agent/consensus/balancer.h). Older releases refuse it. */
 		if (leader == to->id) {
 			int held = hand_over(cli, leader, (uint32_t)g, to->id, NULL);
 			*ret_left += held == ERR_BUSY || held == ERR_NOT_LEADER;

@@ -41,7 +41,8 @@ static int await_input(struct dialing *d, struct err *e)
 	return p->readable ? 0 : err_set(e, ERR_UNREACHABLE, "it does not respond");
 }
 
-/* An older node would take clients from 127.0.0.1 for those of its accounts @localhost. */
+/* Connects from 127.0.0.2, because an older node would match the proxy's clients to its @localhost
+ * accounts if they came from 127.0.0.1. */
 static bool avoid_localhost(int fd)
 {
 	struct sockaddr_in other = {.sin_family = AF_INET,

@@ -36,8 +36,8 @@ struct proxy_client {
 	struct tls_server *certificate; /* that it was offered, or uses; or NULL */
 	uint16_t cipher;		/* 0: it uses no TLS */
 	bool needs_tls;
-	bool renumbered; /* the next packet has been */
-	bool ended;	 /* it has been told the end of TLS */
+	bool renumbered; /* the next packet's number in `in` is already decremented */
+	bool ended;	 /* the end of TLS has been sent to the client */
 };
 
 void proxy_client_init(struct proxy_client *c, int take_fd, uint64_t now_ms);

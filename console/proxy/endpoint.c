@@ -49,7 +49,8 @@ void endpoint_done(struct endpoint *p)
 		free(p->tls);
 	}
 	buf_done(&p->out);
-	/* Closing is not enough while a successor that is being started has a copy of it. */
+	/* close() would leave the socket in the epoll set while a successor process that is being
+	 * started has a copy of the descriptor. */
 	if (p->watched)
 		epoll_ctl(p->epoll, EPOLL_CTL_DEL, p->fd, NULL);
 	close(p->fd);

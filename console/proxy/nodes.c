@@ -9,7 +9,9 @@
 #include <sys/eventfd.h>
 
 #define AVOID_MS 100
-#define REFUSAL_MS 1000 /* a certificate that has just changed is reported sooner */
+/* How long a node must refuse dials before that counts as lasting. A node that has just changed its
+ * certificate reports the new one within this time. */
+#define REFUSAL_MS 1000
 #define SPARE_MS (RELAY_SPARE_MS / 2)
 #define LEGACY_SPARE_MS 2000 /* the node is waiting for a login */
 /* How long a node may stay in a bad state while another has a quorum. */

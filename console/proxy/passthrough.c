@@ -61,7 +61,8 @@ static bool from_node(struct passthrough *t, struct proxy_client *c, struct back
 	if (t->introduced)
 		b->in.data[3] -= shift_of(b);
 	t->logged_in = p.payload.n && p.payload.p[0] == 0;
-	t->clients_turn = !slice_eq(p.payload, slice_str("\1\3")); /* an OK follows that */
+	/* After "fast authentication succeeded" (1, 3), the node goes on to send an OK. */
+	t->clients_turn = !slice_eq(p.payload, slice_str("\1\3"));
 	pass_login_packet(t, c, &p, nodes);
 	consume(b, &p);
 	return true;
@@ -86,7 +87,8 @@ static void start_probe(struct passthrough *t, const struct backend *b, struct p
 	buf_done(&login);
 }
 
-/* false: that is not known yet, or the client has been refused. */
+/* Whether the node denies this user a login with a wrong password. false: the probe has not
+ * finished yet, or it was not denied and the client has been refused. */
 static bool needs_password(struct passthrough *t, struct proxy_client *c, const struct backend *b,
 			   struct proxy_nodes *nodes, struct slice user)
 {

@@ -36,7 +36,7 @@ static void prepare(sigset_t *ret_signals)
 	sigaddset(ret_signals, SIGTERM);
 	sigaddset(ret_signals, SIGINT);
 	sigaddset(ret_signals, HANDOVER_SIGNAL);
-	/* A blocked signal would arrive in spite of nohup. */
+	/* SIGHUP is left out if it is ignored (nohup): once blocked, it would still be received. */
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		sigaddset(ret_signals, SIGHUP);
 	pthread_sigmask(SIG_BLOCK, ret_signals, NULL);
@@ -131,7 +131,7 @@ static void drain(struct proxy_process *p)
 	serve_drain(p->serve);
 }
 
-/* Here too. */
+/* As with drain(), the process may end at any time from here on. */
 static void pass_on(struct proxy_process *p)
 {
 	log_info(PART, "passing %llu connections on, pid %d",

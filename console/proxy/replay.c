@@ -47,7 +47,8 @@ void replay_interrupt(struct proxy_replay *r)
 
 /* --- the log --- */
 
-/* Makes the present the checkpoint. If that fails, so does the next replay_update_items(). */
+/* Discards the log and makes the session's current state the checkpoint. A failure is reported by
+ * the next replay_update_items(). */
 static void empty_log(struct proxy_replay *r)
 {
 	if (!r->log.len && !r->changes.len && buf_ok(&r->log))
@@ -81,7 +82,8 @@ bool replay_update_items(struct proxy_replay *r, struct slice changes)
 	if (!r->log.len)
 		return buf_ok(&r->changes) && items_update(r->items, changes);
 	buf_append(&r->changes, changes.p, changes.n);
-	/* A replay needs its log to the end, and its last message has all items. */
+	/* No bounds apply during a replay, which needs the whole log, and whose last message has
+	 * all of the session's items. */
 	if (!r->phase)
 		check_bounds(r);
 	return buf_ok(&r->changes);
@@ -116,7 +118,7 @@ void replay_note_part(struct proxy_replay *r, struct slice part)
 	r->result_bytes += r->phase ? 0 : part.n;
 }
 
-/* It does not depend on where the response was divided. */
+/* Completes a response's digest, which is the same however the response was split into parts. */
 static XXH128_hash_t take_digest(struct proxy_replay *r, struct slice rest)
 {
 	if (!r->parts)

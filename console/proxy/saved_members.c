@@ -19,7 +19,7 @@ static enum content classify(const char *text, const json_t *root, const json_er
 				       json_is_array(json_object_get(root, "members"))
 			       ? CONTENT_MEMBERS
 			       : CONTENT_OTHER;
-	/* A crash can leave no bytes, or zeros. Otherwise the damage is inside the object. */
+	/* Our own file, if damaged, is empty or zeroed after a crash, or still begins with '{'. */
 	bool began = !text[0] || text[0] == '{';
 	return began && json_error_code(error) != json_error_end_of_input_expected ? CONTENT_DAMAGED
 										   : CONTENT_OTHER;

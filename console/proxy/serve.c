@@ -306,7 +306,7 @@ static void check_all(struct serve *s)
 		    (at->attached ? at->backend->legacy : !at->command.pending))
 			make_due(s, at);
 	}
-	/* These run first, and so get the first connections. */
+	/* Held-up sessions are made due last, so they run first and get the first connections. */
 	for (struct proxy_session *at = s->first; at; at = at->next) {
 		if (!proxy_session_is_held_up(at))
 			continue;

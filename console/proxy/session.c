@@ -47,7 +47,7 @@ bool proxy_session_is_held_up(const struct proxy_session *s)
 
 /* --- changing nodes --- */
 
-/* Those that the session's node does not have yet; valid until the next call. */
+/* The log positions that the session's node has not been sent yet; valid until the next call. */
 static struct slice new_positions(struct proxy_session *s)
 {
 	struct buf *b = &s->proxy->scratch;
@@ -110,7 +110,8 @@ static bool find_node(struct proxy_session *s)
 	struct proxy_nodes *nodes = &s->proxy->nodes;
 	struct proxy_node *node = best_node(s);
 
-	/* Taking over needs a quorum. Only a client that is waiting gains by trying early. */
+	/* A node needs a quorum to take over a logged-in session, so a leaderless one is tried only
+	 * if the client is waiting for a response. */
 	if (!node || (s->flags & RELAY_LOGGED_IN && node->seen.state == WATCH_LEADERLESS &&
 		      (!s->command.pending || nodes_are_hopeless(nodes))))
 		return false;
@@ -182,8 +183,8 @@ static void lose_node(struct proxy_session *s, const char *why)
 	}
 }
 
-/* Does the client assume nothing about its session after this command has failed? It does after
- * COM_STMT_EXECUTE, for example: that the types of the parameters have arrived. */
+/* Whether the connection can stay open after this command is dropped. Not so for COM_STMT_EXECUTE,
+ * for example: the client assumes that the server has received the parameter types. */
 static bool may_be_dropped(uint8_t code)
 {
 	return code == COM_QUERY || code == COM_PING || code == COM_INIT_DB ||
@@ -197,7 +198,8 @@ static void fail_command(struct proxy_session *s)
 	bool unknown = command->tries && !command->reads &&
 		       (command->code == COM_QUERY || command->code == COM_STMT_EXECUTE);
 
-	/* The client may take its transaction for ended, above all after a COMMIT or ROLLBACK. */
+	/* After this error the client may consider its transaction ended, especially after a COMMIT
+	 * or ROLLBACK, so it must not be replayed. */
 	if (s->flags & RELAY_IN_TRANSACTION)
 		replay_prevent(&s->replay, REPLAY_INTERRUPTED);
 	if (command->aborted)
@@ -263,13 +265,14 @@ static void take_replayed(struct proxy_session *s, const struct relay_message *m
 	buf_trim(&s->held, KEEP_BYTES);
 }
 
-/* A node that is still there has lost the transaction. true: the session leaves it all the same,
- * for a replay after the fence. */
+/* Handles a live node's report that it has lost the transaction. true: the session has left the
+ * node, so that the transaction can be fenced and then replayed. */
 static bool leaves_for_replay(struct proxy_session *s, const struct relay_message *m)
 {
 	struct proxy_command *command = &s->command;
 
-	/* A command that crosses this message finds out by itself. */
+	/* A RELAY_RENEWAL is ignored while a command is pending, whose response will report the
+	 * loss. */
 	if (m->replay != RELAY_REPLAY_LOST || !s->attached || s->replay.phase ||
 	    (m->kind == RELAY_RENEWAL && command->pending))
 		return false;
@@ -310,7 +313,7 @@ static void take_done(struct proxy_session *s, const struct relay_message *m)
 
 static void take_login_step(struct proxy_session *s)
 {
-	if (++s->steps_seen <= s->login_steps) { /* the client has it from an earlier node */
+	if (++s->steps_seen <= s->login_steps) { /* an earlier node has sent this step already */
 		buf_clear(&s->held);
 		return;
 	}

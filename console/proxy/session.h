@@ -67,8 +67,8 @@ struct proxy_session {
 	struct backend *backend;    /* NULL: it has no node */
 	bool attached;		    /* that node has taken the session */
 	uint64_t moved_ms;	    /* when it last left a node by choice */
-	uint64_t yields_until_ms;   /* to the replays of others */
-	uint64_t positions_version; /* that the node has */
+	uint64_t yields_until_ms;   /* until then, other sessions' replays go first */
+	uint64_t positions_version; /* of the log positions that the node has been sent */
 	struct passthrough passthrough;
 
 	bool greeted;
@@ -76,9 +76,11 @@ struct proxy_session {
 	struct state_items items;
 	struct proxy_replay replay;
 	struct buf journal;
-	size_t journal_sent;		  /* to this node */
-	unsigned login_steps, steps_seen; /* RELAY_MORE for the journal: in all; from this node */
-	bool abandoned;			  /* for RELAY_ABANDONED */
+	size_t journal_sent; /* to this node */
+	/* Login steps (RELAY_MORE) for the journal: those sent to the client, and those received
+	 * from the current node. */
+	unsigned login_steps, steps_seen;
+	bool abandoned; /* for RELAY_ABANDONED */
 	struct proxy_command command;
 	struct buf held; /* of the response */
 };

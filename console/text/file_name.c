@@ -32,7 +32,7 @@ static void look_at(struct slice s, struct name_quoting *l)
 
 static void put_escape(struct buf *b, uint8_t byte)
 {
-	static const char letters[] = "abtnvfr"; /* from 7 on */
+	static const char letters[] = "abtnvfr"; /* the escapes for bytes 7 to 13 */
 
 	if (byte >= 7 && byte <= 13)
 		buf_printf(b, "\\%c", letters[byte - 7]);

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Of a string, a number without its sign, or any other character. */
+/* The length of the token at `text`: a string, a number without its sign, or one other
+ * character. */
 static size_t token_length(const char *text)
 {
 	size_t n = 1;

@@ -210,9 +210,9 @@ static void put_word(struct buf *b, const char *text)
 		buf_append(b, text, strlen(text));
 }
 
-/* Prints how to connect to the first node that accepts MySQL clients. A container sees no
- * difference between this machine's people and others, so it asks all for a password, as a
- * node with TLS does. */
+/* Prints how to connect to the first node that accepts MySQL clients. A node in a container cannot
+ * tell local clients from remote ones, so it always requires a password, as a node with TLS
+ * does. */
 static void print_mysql(const struct cluster_view *view, const char *drover)
 {
 	bool asks = view->conf->nodes[0].control == CONF_CONTROL_CONTAINER ||
@@ -416,7 +416,7 @@ static void tell_failures(const struct outcomes *o, bool *ret_any_runs)
 			*ret_any_runs = true;
 			continue;
 		}
-		/* Containers lack the same image, or the same network. */
+		/* Nodes with the same error, such as a missing image or network, share a line. */
 		fprintf(stderr, "%s", at->node->name);
 		while (i + 1 < o->n && o->items[i + 1].code == at->code &&
 		       strcmp(o->items[i + 1].text, at->text) == 0)

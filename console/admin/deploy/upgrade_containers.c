@@ -15,7 +15,8 @@ static bool has(const struct conf_node *node, const char *image)
 	return strcmp(node->image[0] ? node->image : CONF_IMAGE, image) == 0;
 }
 
-/* The agent reads this file too, but only drover and Compose use the key. */
+/* Sets the nodes' image in cluster.ini and compose.yaml. Only drover and Compose use that
+ * setting. */
 static int name_image(const struct cluster_conf *conf, const struct node_set *set,
 		      const char *image, struct err *e)
 {
@@ -63,7 +64,7 @@ int upgrade_containers(struct cli *cli, struct node_set *set, const char *image)
 					 "%s is not a container; upgrade such nodes separately",
 					 set->nodes[i]->name);
 	}
-	/* While all nodes still run, so that an image of something else does no harm. */
+	/* Tests the image while all nodes still run, so that a wrong image does no harm. */
 	for (uint32_t i = 0; i < set->n && !cli->dry_run; i++) {
 		if (container_try(set->nodes[i], image, &e))
 			return cli_fail(cli, &e);
@@ -71,7 +72,7 @@ int upgrade_containers(struct cli *cli, struct node_set *set, const char *image)
 	container_network_warn(cli->conf);
 	if (cli->dry_run)
 		return show(set, image);
-	/* Who refuses finds all files as they were. */
+	/* Asks before editing any file, so that nothing has changed if the user declines. */
 	if (!restart_consent(cli, set, "upgrade", &code))
 		return code;
 	cli->yes = true;

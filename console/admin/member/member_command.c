@@ -395,8 +395,8 @@ static int certify_node(struct cli *cli, struct member_token *token, struct err 
 		rc = cert_load(conf->tls.ca, ca, e);
 	if (rc)
 		return rc;
-	/* No member can renew it, and a token is too small for renewals, so it lasts as long as
-	 * they would. */
+	/* No member can renew this certificate, and renewals do not fit into a token. So it is
+	 * valid until the authority's certificate expires, as the renewals would be. */
 	uint64_t now_s = clock_wall_us() / 1000000, end_s = cert_bundle_read(ca).last_until_s;
 	r.for_s = end_s > now_s + CERT_S ? end_s - now_s : CERT_S;
 	r.hosts[0] = cli_text(cli, "peer");

@@ -16,7 +16,8 @@
 #include <unistd.h>
 
 #define PATH_ROOM (CONF_PATH_MAX + 32)
-#define ADMIN_S ((CERT_WARN_DAYS + 2) * UINT64_C(86400)) /* so that nobody is warned */
+/* Lifetime of the admin's temporary certificate: long enough to avoid an expiry warning. */
+#define ADMIN_S ((CERT_WARN_DAYS + 2) * UINT64_C(86400))
 #define LOOK_MS 1000
 
 static void path_to(const struct pod *p, const char *name, char ret_path[PATH_ROOM])
@@ -24,7 +25,7 @@ static void path_to(const struct pod *p, const char *name, char ret_path[PATH_RO
 	snprintf(ret_path, PATH_ROOM, "%s/%s", p->dir, name);
 }
 
-/* The volume itself may hold more, such as lost+found. */
+/* Deletes the node's files by name, because the volume may hold others, such as lost+found. */
 static void clear(const struct pod *p)
 {
 	static const char *const names[] = {"agent.ini",	  "data",	 "members",
@@ -55,7 +56,8 @@ static bool is_removed(struct pod *p, uint32_t id)
 	return removed;
 }
 
-/* A volume outlives its cluster, and another one may have the same name. */
+/* Checks that the volume has this cluster's CA. It may be left from an earlier cluster of the same
+ * name. */
 static int check_authority(const struct pod *p, struct err *e)
 {
 	char own[CERT_CHAIN_MAX], now[CERT_CHAIN_MAX], path[PATH_ROOM];
@@ -66,7 +68,8 @@ static int check_authority(const struct pod *p, struct err *e)
 	int rc = cert_load(path, own, e);
 	if (rc == 0)
 		rc = cert_load(p->cli->conf->tls.ca, now, e);
-	/* While an authority is replaced, a file has both. */
+	/* While the CA is being replaced, one of the files has both the old and new
+	 * certificates. */
 	if (rc || strstr(now, own) || strstr(own, now))
 		return rc;
 	return err_set(e, ERR_REFUSED,
@@ -132,7 +135,7 @@ static int write_founder(const struct pod *p, const struct conf_node *self, stru
 	a->initial_mysql_compat = c->initial_mysql_compat;
 	memcpy(a->name, self->name, sizeof a->name);
 	memcpy(a->cluster_id, c->id, sizeof a->cluster_id);
-	/* With those that joined since, if the cluster was there to tell. */
+	/* Includes the members that have joined since, if the cluster could be asked. */
 	for (uint32_t i = 0; i < c->nodes_n; i++) {
 		if (c->nodes[i].removed)
 			continue;
@@ -240,7 +243,7 @@ static int join(struct pod *p, char *ret_text, size_t size, struct err *e)
 
 /* --- together --- */
 
-/* The Secret has no certificate for the admin, which would end one day. */
+/* Signs a temporary certificate for the admin. The Secret has none, because it would expire. */
 static int connect_as_admin(struct pod *p, struct err *e)
 {
 	struct cluster_conf *c = p->cli->conf;

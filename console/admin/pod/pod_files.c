@@ -16,7 +16,8 @@
 
 /* --- certificates --- */
 
-/* The TLS key, which other connections derive when they need it; the HTTP server reads a file. */
+/* Writes the TLS key to http.key for the HTTP server, which needs a file. Other connections derive
+ * that key from node.key. */
 static int write_http_key(const struct pod *p, struct err *e)
 {
 	char pem[KEY_PEM_MAX], path[PATH_ROOM];
@@ -225,8 +226,8 @@ int pod_files_write(const struct pod *p, const struct agent_conf *identity, stru
 	return rc;
 }
 
-/* After a change of the volume's owner Kubernetes may open all files to the Pod's group, and an
- * agent does not take such a key. */
+/* Resets the keys to mode 0600. When Kubernetes changes a volume's owner, it may give the Pod's
+ * group access to all files, and the agent rejects such a key. */
 static void close_keys(const struct pod *p)
 {
 	static const char *const names[] = {"node.key", "http.key"};

@@ -42,9 +42,9 @@ static bool has_data(const json_t *status)
 
 struct asking {
 	const struct conf_node *nodes[CONF_NODES_MAX]; /* the other founders */
-	bool empty[CONF_NODES_MAX];		       /* it has said so */
+	bool empty[CONF_NODES_MAX];		       /* that founder has reported no data */
 	size_t n;
-	bool data; /* somebody has */
+	bool data; /* some founder has reported data */
 };
 
 static int ask_once(struct pod *p, struct asking *a, struct err *e)

@@ -68,7 +68,7 @@ static int get(const char *url, void *headers, struct buf *body, struct err *e)
 static int read_replicas(struct buf *body, const char *url, unsigned *ret_replicas, struct err *e)
 {
 	json_t *root = json_loadb(buf_str(body), body->len, 0, NULL);
-	/* 0 is left out. */
+	/* Kubernetes omits "replicas" if it is 0. */
 	const json_t *spec = json_object_get(root, "spec");
 	const json_t *replicas = json_object_get(spec, "replicas");
 	bool sound = json_is_object(spec) && (!replicas || json_is_integer(replicas));

@@ -50,7 +50,8 @@ int replacement_upgrade(const struct node_replacement *r, struct err *e)
 
 /* --- scripts --- */
 
-/* A script first writes all files as NAME.next, and then takes them. It ends even if ssh does. */
+/* Begins a script: `offer` writes a file as NAME.next, and `take` renames it into place once all
+ * are written. The script runs to its end even if the ssh connection is lost. */
 static void begin(struct buf *script)
 {
 	buf_init(script, SCRIPT_BYTES_MAX);
@@ -127,7 +128,7 @@ static int accept_new(const struct cluster_conf *c, struct found_dir *f,
 	}
 	if (f->tls) {
 		offer_file(&script, admin_dir_path(c, f->at.id, "ca.crt"));
-		/* With the old authority's key, the node would renew its certificate by that. */
+		/* Moves the old CA key away, or the node would renew its certificate with it. */
 		buf_put_text(&script,
 			     "[ ! -e ca.key ] || mv ca.key ca.key.old || exit 1; take ca.crt\n");
 	}

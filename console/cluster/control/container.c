@@ -58,8 +58,8 @@ static bool read_seen(const char *line, struct container_info *ret_seen)
 	return true;
 }
 
-/* Two clusters in directories of the same name have containers of the same names. An engine in a
- * virtual machine tells this machine's paths with something before them. */
+/* Whether the container mounts another directory, and so belongs to another cluster of the same
+ * name. A prefix is allowed, because an engine in a virtual machine adds one to host paths. */
 static bool is_strange(const struct conf_node *node, const char *directory)
 {
 	size_t n = strlen(directory), own_n = strlen(node->dir);
@@ -329,8 +329,8 @@ static int send_signal(const struct conf_node *node, int number, pid_t *ret_pid,
 		if (rc || number == SIGCONT)
 			return rc;
 	}
-	/* After a mere signal the engine would start it again. It waits for the end, with a time
-	 * limit; the caller has one of its own, and must not wait here. */
+	/* Uses `stop`, because the engine would restart the container after a plain signal. `stop`
+	 * waits for the exit, so it runs in the background: the caller has its own timeout. */
 	if (number == SIGTERM) {
 		const char *stop[] = {"stop", "-t", STOP_S, name, NULL};
 		return engine_begin(stop, e);
@@ -343,8 +343,8 @@ static int send_signal(const struct conf_node *node, int number, pid_t *ret_pid,
 	return engine_run(args, NULL, e);
 }
 
-/* The agent's lines are in its directory. Only what it says before it has read its configuration is
- * kept by the engine alone. */
+/* The agent's log is in its directory. Output from before it has read its configuration is only in
+ * the engine's log, which is used when wanted->from (here a time) is set. */
 static int open_log(const struct conf_node *node, const struct control_log *wanted, int *ret_fd,
 		    struct err *e)
 {
@@ -451,7 +451,8 @@ void container_remove_network(const struct conf_node *node)
 	const char *args[] = {"network", "rm", node->network, NULL};
 	struct container_info s;
 
-	/* Docker would remove it although stopped containers need it. */
+	/* Only if the node's container is gone: Docker would remove a network that stopped
+	 * containers still need. */
 	if (see(node, &s, NULL) == 0 && !s.name[0])
 		engine_run(args, NULL, NULL);
 }

@@ -76,7 +76,7 @@ static const char *compose_project(const struct conf_node *node, char ret_projec
 static int create_network(const struct conf_node *node, const char *subnet, struct err *e)
 {
 	char range[32], name[PROJECT_MAX], project[PROJECT_MAX + 64];
-	/* With these labels Compose takes it for its own. */
+	/* With these labels, Compose treats the network as one that it has created. */
 	const char *args[12] = {"network", "create",
 				"--label", "com.docker.compose.network=default",
 				"--label", project};
@@ -121,7 +121,8 @@ static int make_network(const struct conf_node *node, struct err *e)
 	return rc;
 }
 
-/* What root has written into the directory since, such as new keys, is for the agent. */
+/* The owner that give_one() sets, so that the agent can read files that root has written into its
+ * directory, such as new keys. */
 static uid_t dir_uid;
 static gid_t dir_gid;
 static int give_one(const char *path, const struct stat *st, int kind, struct FTW *where)
@@ -183,8 +184,8 @@ static void add_made(struct words *w, const char *form, ...)
 	add(w, to);
 }
 
-/* The port inside is that of agent.ini, and outside has the same number, except for `rpc`, for
- * which cluster.ini says it. */
+/* Publishes the ports of agent.ini under the same numbers on the host. Only the host port for `rpc`
+ * comes from cluster.ini. */
 static void add_ports(struct words *w, const struct conf_node *node, const struct agent_conf *a)
 {
 	int host_n = (int)(strrchr(node->rpc, ':') - node->rpc);

@@ -10,8 +10,8 @@
 /* The node's address in the network; "" if `peer` names a host instead. */
 const char *container_ip(const struct conf_node *node, char ret_ip[INET_ADDRSTRLEN]);
 
-/* Finds out whose directory it is, as whom the agent is to run. If root calls, everything in it
- * becomes that user's, since commands such as `key rotate` may have written there. */
+/* Returns the owner of the node's directory, as whom the agent runs. If called by root, also chowns
+ * its contents to that user, since commands such as `key rotate` may have written there. */
 int container_give_dir(const struct conf_node *node, struct stat *ret_dir, struct err *e);
 
 /* Whether the image that cluster.ini names still is the one with this id: the key may have been

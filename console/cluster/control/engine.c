@@ -136,7 +136,7 @@ static bool works(const char *program, const char *const *args, struct err *e)
 	return code == 0;
 }
 
-/* `docker version` asks the engine; podman has none that could be away. */
+/* `docker version` also checks that the daemon responds. podman has no daemon to check. */
 static void choose(void)
 {
 	static const char *const ask[] = {"version", "--format", "{{.Server.Version}}", NULL};

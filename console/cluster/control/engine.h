@@ -48,15 +48,15 @@ int engine_has_network(const char *name, bool *ret_has, struct err *e);
 /* Whether the image is one that only a local build provides, and has not been built. */
 bool engine_lacks_local_image(const char *image);
 
-/* Only begins it: the command goes on by itself, also when this program ends. */
+/* Starts a command without waiting for it. It keeps running even if this program exits. */
 int engine_begin(const char *const *args, struct err *e);
-/* The same with all output, errors included, to a file. */
+/* Runs a command and waits for it, with its stdout and stderr going to fd. */
 int engine_run_to(const char *const *args, int fd, struct err *e);
 
 /* For other programs around it, such as Compose. Starts one in a process group of its own, which ^C
  * does not reach. Returns 0 or an errno. */
 int engine_spawn(const char *program, const char *const *args, int out, int err, pid_t *ret_pid);
-/* Waits for its end and returns the exit code; of one that was killed 128 and the signal. */
+/* Waits for the process and returns its exit code, or 128 + the signal that killed it. */
 int engine_wait(pid_t pid);
 
 #endif

@@ -35,7 +35,8 @@ static const char *dir_of(const struct conf_node *node)
 	return strncmp(node->dir, "~/", 2) == 0 ? node->dir + 2 : node->dir;
 }
 
-/* uid: NULL, or the directory is made first, with this $uid for directory.sh. */
+/* Begins a script that changes to the node's directory. Unless `uid` is NULL, the script first
+ * creates the directory by running directory.sh with that $uid. */
 static void begin(struct buf *b, const struct conf_node *node, const char *uid)
 {
 	buf_init(b, SCRIPT_BYTES_MAX);

@@ -235,7 +235,8 @@ static int record_copies(struct pass *p, struct err *e)
 		(long long)k->id.session, (long long)k->id.number);
 }
 
-/* The row of an unused chunk is deleted only on the report of a member that it lists. */
+/* Makes an unused chunk's row list a current member, because the row is deleted only after a listed
+ * member has reported on the chunk. */
 static int assign_unused(struct pass *p, struct err *e)
 {
 	holders_keep_members(&p->holders, &p->chunk);

@@ -25,7 +25,8 @@ static int64_t id_of(const json_t *ids, int64_t table, const char *name)
 	return id ? id : key;
 }
 
-/* A backup without a lineage may be of this namespace, from before its first event. */
+/* Whether the file's object ids are valid in the namespace: both have the same lineage. A backup
+ * without one qualifies if it is of this namespace and predates the namespace's lineage. */
 static bool are_comparable(const struct copy_rows *m, const struct stamp *stamp)
 {
 	int64_t file = stored_id(m->file_ids, OBJECT_KEY_LINEAGE),
@@ -66,7 +67,8 @@ static const char *name_with(const json_t *ids, int64_t table, const struct text
 	return NULL;
 }
 
-/* The namespace's object of this name, unless it is another one of the file. */
+/* Returns the namespace's table or column of this name. NULL: there is none, or its id shows that
+ * it is one of the file's objects, possibly under another name. */
 static const char *namesake(const struct copy_rows *m, int64_t table, const struct texts *file,
 			    const struct texts *live, const char *name)
 {
@@ -77,7 +79,8 @@ static const char *namesake(const struct copy_rows *m, int64_t table, const stru
 	return live->at[at];
 }
 
-/* A new table that has taken the name comes first, since that is how tools rebuild a table. */
+/* A new table with the old name is preferred to the renamed original, because tools rebuild a table
+ * by putting a new one in its place. */
 int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
 			 struct copy_rows_table *t, struct err *e)
 {

@@ -236,10 +236,12 @@ static int take_trigger(void *ctx, const struct value *v, struct err *e)
 {
 	const struct copy_rows *m = ((struct triggers *)ctx)->m;
 	struct copy_rows_table *t = ((struct triggers *)ctx)->t;
-	/* DROP TABLE runs no trigger, so an index still has the rows of a table that is gone. */
+	/* DROP TABLE runs no trigger, so a virtual table that indexes a dropped table still has its
+	 * rows, and must not get them again. */
 	bool indexes = !t->is_gone && count_mentions(v[1].s, &m->live_virtual_tables);
 
-	/* The only ordinary table that it names is its own. */
+	/* A trigger that names no ordinary table but its own only maintains such an index, so it
+	 * stays active. */
 	if (indexes && count_mentions(v[1].s, &m->live_tables) == 1)
 		return 0;
 	int rc = indexes ? add_value(&t->indexing, &v[0], e) : 0;
@@ -311,8 +313,9 @@ static int define(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 	return rc;
 }
 
-/* A conflict that is missing has been resolved, and a second retry would repeat its changes. Each
- * namespace has its own history of schema changes, merges and restores. */
+/* The tables that can be restored. Those for offline writes are left out, except the merge
+ * policies: a missing conflict row has been resolved, and if restored could be retried twice; and
+ * each namespace has its own history of schema changes, merges and restores. */
 #define TABLES                                                                                  \
 	"SELECT s.name, l.type = 'virtual' FROM sqlite_schema s JOIN pragma_table_list l ON "   \
 	"l.schema = 'main' AND l.name = s.name WHERE s.type = 'table' AND l.type IN ('table', " \

@@ -39,7 +39,8 @@ static size_t position(const struct copy_rows_table *t, const struct my_column *
 	return i;
 }
 
-/* A new column without a default makes every restored row unique. */
+/* Whether this is a unique key that ignores accents and case, which the copy must enforce. Not if
+ * it has a new column without a default: that is NULL in restored rows, so they cannot collide. */
 static bool needs_check(const struct copy_rows_table *t, const struct my_key *key)
 {
 	bool folds = false;

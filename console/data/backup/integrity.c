@@ -137,8 +137,8 @@ int integrity_check(sqlite3 *db, const char *pragma, const char *what, struct er
 	"pragma_table_list(m.name))) WINDOW k AS (PARTITION BY "                                  \
 	"name, id)) WHERE collated ORDER BY name, id, seq"
 
-/* SQLite's check compares strings by the declared collation, which is stricter than MySQL's. So
- * this writes a query of its findings, without the rows that have a parent by MySQL's. */
+/* Appends a query for foreign key violations. SQLite's check uses the declared collation, which is
+ * stricter than MySQL's, so the query omits rows that have a parent under MySQL's collation. */
 static int put_orphans(sqlite3 *db, sqlite3_str *sql, struct err *e)
 {
 	sqlite3_stmt *keys = NULL;

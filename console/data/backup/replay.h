@@ -27,7 +27,8 @@ struct replay;
 int replay_new(struct replay **ret_replay, struct local_agent *agent, const struct stamp *backup,
 	       const struct until *until, struct err *e);
 void replay_free(struct replay *r);
-/* Has it add the losses (common/proto/loss.h) of what `until` names exactly to this object. */
+/* From now on, the losses (common/proto/loss.h) of the transactions exactly at `until` are added to
+ * the JSON object `losses`. */
 void replay_note_losses(struct replay *r, json_t *losses);
 
 /* *ret_past: this line reached the end, so no more lines are needed. */

@@ -62,7 +62,8 @@ static int find_time(struct log_reader *r, uint64_t time_us, struct tx_position 
 		else
 			high = middle;
 	}
-	/* Unless the log has a transaction up to that time, wanted ones may be gone. */
+	/* If the truncated log has no transaction at or before time_us, wanted ones may have been
+	 * discarded, so the result is an entry before the log's beginning. */
 	if (low == log.first_index && low > 1) {
 		if (probe(r, low, time_us + 1, &found, e))
 			return e->code;

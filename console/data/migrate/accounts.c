@@ -176,7 +176,7 @@ static int grant_missing(struct accounts_job *j, const struct rights *wanted,
 	return rc;
 }
 
-/* The privileges that it has anywhere in the databases. */
+/* The union of an account's privileges on all migrated databases and their tables. */
 static uint32_t unite(const struct migration *m, const struct rights *rights)
 {
 	const char *table;
@@ -287,8 +287,8 @@ static bool is_candidate(const struct accounts_job *j, const struct listed_accou
 	return (!a->is_role && a->plugin[0]) || is_definer(j, a);
 }
 
-/* A name's accounts are copied together. One without privileges can keep a host from logging in
- * as another one. */
+/* All accounts with the same user name are copied together, even those without privileges: such an
+ * account can keep clients on its host from matching a more privileged one. */
 static int copy_all(struct accounts_job *j, json_t *report, struct err *e)
 {
 	json_t *names = json_object();

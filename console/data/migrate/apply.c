@@ -16,8 +16,8 @@
 /* A database's place in the stream. */
 struct apply_position {
 	struct position position;
-	uint64_t parts;		/* read of the next transaction */
-	uint64_t applied_parts; /* of that one, before the stream was opened */
+	uint64_t parts;		/* changes read so far of the transaction after `position` */
+	uint64_t applied_parts; /* its changes that were applied before the stream was opened */
 	bool overrun;		/* changes beyond `until` were dropped, and must be read again */
 	void *relations;	/* for tsearch() */
 };
@@ -28,13 +28,16 @@ struct log_applier {
 	struct changes *changes;
 	struct row_queue queue;
 	struct apply_status status;
-	bool concerned, split; /* the open transaction has changes of ours; some are committed */
-	size_t database;       /* of the last of them */
+	/* Whether the open source transaction changes a migrated database, and whether part of it
+	 * is already committed in the target. */
+	bool concerned, split;
+	size_t database; /* that its latest change belongs to */
 	struct destination targets[MIGRATION_DATABASES_MAX];
 	struct apply_position readings[MIGRATION_DATABASES_MAX];
 };
 
-/* Databases that share a binary log share transactions, so one that lags may lack a part. */
+/* Whether the database may have only part of a source transaction. Databases that share a binary
+ * log share transactions, so this includes a database that is behind another. */
 static bool may_lack_part(const struct log_applier *a, size_t database)
 {
 	const struct applied_position *own = &a->targets[database].applied;
@@ -174,7 +177,8 @@ static int take_change(struct log_applier *a, const struct source_change *c, str
 	a->database = c->database;
 	if (++r->parts < r->applied_parts)
 		return 0;
-	/* An earlier run has obeyed the rollbacks up to here, and has committed the rest. */
+	/* This is the last change that an earlier run applied. That run has handled the rollbacks
+	 * to savepoints up to here, and has committed the remaining changes. */
 	if (r->parts == r->applied_parts) {
 		a->split = true;
 		row_queue_forget_savepoints(&a->queue);

@@ -226,7 +226,8 @@ static void check_column(struct adapter *a, const struct ast *column, const stru
 
 /* --- the text --- */
 
-/* The other character sets have the same one everywhere. */
+/* Appends the source's default collation for utf8mb4. The other character sets have the same
+ * default on all servers. */
 static void put_default_collation(struct adapter *a, const struct ast *charset, struct buf *b)
 {
 	struct remote_rows row;
@@ -239,7 +240,7 @@ static void put_default_collation(struct adapter *a, const struct ast *charset, 
 	remote_rows_done(&row);
 }
 
-/* Whether checks get MySQL's names in the source, but not in the target. */
+/* Whether the source names unnamed CHECK constraints as MySQL does, but the target does not. */
 static bool names_checks(struct adapter *a)
 {
 	uint64_t compat = 0;

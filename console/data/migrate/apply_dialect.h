@@ -20,9 +20,9 @@ int apply_dialect_adapt(struct destination *d, const struct source_change *c,
 			const struct ast *statement, const char *first,
 			struct adapted_change *ret_change, struct err *e);
 
-/* That of c->sql, for common/mysql/encoding.h. */
+/* The encoding of c->sql, as common/mysql/encoding.h names it; NULL: none is known. */
 const char *apply_dialect_encoding(const struct source_change *c);
-/* The name in a node of its tree, in UTF-8. */
+/* Copies the name in `x`, a node of the syntax tree of c->sql, converted to UTF-8. */
 void apply_dialect_name(const struct source_change *c, const struct ast *x,
 			char ret_name[REMOTE_NAME_SIZE]);
 

@@ -293,7 +293,8 @@ static int write_row(struct row_writer *w, const struct queued_change *c, struct
 	    send_script(w, e))
 		return e->code;
 	bool begins = !w->began_ms;
-	/* A script that has failed may not have reached its SET. */
+	/* A row-by-row retry always repeats the SET, which the failed script may not have
+	 * reached. */
 	if ((begins && w->singly) || c->lax != d->lax ||
 	    c->checks_foreign_keys != d->checks_foreign_keys)
 		remote_format(begin_statement(w, NULL),

@@ -151,7 +151,8 @@ static int lock(struct schema_step *s, struct err *e)
 	if (!granted)
 		return err_set(e, ERR_BUSY, "an earlier run is still changing the schema of %s",
 			       d->name);
-	/* A request with an unknown outcome can outlive its session, but not a schema change. */
+	/* An earlier run's statement may still be pending although its session has ended. It cannot
+	 * take effect after another schema change, so this makes a harmless one. */
 	if (d->applied.fingerprint)
 		return remote_run(
 			&s->session, e,
@@ -252,7 +253,8 @@ static int run_marked(struct schema_step *s, struct adapted_change *change, stru
 		return e->code;
 	if (!execute(s, change, &rejection))
 		return 0;
-	/* What the operator changes next must not be taken for the effect of the statement. */
+	/* The statement was rejected, so clear the fingerprint. Otherwise the next run would take a
+	 * manual change by the operator for the statement's effect. */
 	if (!remote_may_retry(&rejection)) {
 		d->applied.fingerprint = 0;
 		if (destination_store(d, e) || set_marker(s, false, e))
@@ -315,7 +317,8 @@ int apply_schema_change(struct destination *d, const struct source_change *c, st
 	struct schema_step s = {.d = d, .c = c};
 	bool skipped =
 		d->m->skipped.offset && !position_compare(d->m->skipped, d->applied.position);
-	/* The write proves that the claim still holds, now that no successor can get the lock. */
+	/* Writing the bookmark checks that this command still has the claim. It is done under the
+	 * lock, so that a command that takes over later cannot change the schema meanwhile. */
 	int rc = lock(&s, e) ? e->code : destination_store(d, e);
 
 	buf_init(&s.comment, REMOTE_SQL_BYTES_MAX);

@@ -14,7 +14,8 @@ enum migration_phase { MIGRATION_NONE, MIGRATION_COPYING, MIGRATION_COPIED, MIGR
 struct applied_position {
 	struct position position;
 	uint64_t parts; /* this database's changes of the next transaction that are applied too */
-	/* Not 0: the next change is one of the schema, and may have been made. The value tells. */
+	/* Not 0: the next change is a schema change that may already have been made. This is the
+	 * object's fingerprint from before it (apply_schema.h). */
 	uint64_t fingerprint;
 };
 

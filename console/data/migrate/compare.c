@@ -56,7 +56,8 @@ int compare_describe(struct comparison_pair *p, struct table_pair *t, struct err
 			     t->definitions[SOURCE]->name, &t->relation, e);
 }
 
-/* A schema change waits for the tables that a transaction has read, and all queries wait for it. */
+/* Releases the metadata locks of the tables read so far. They would block a schema change, which in
+ * turn would block all queries on its table. */
 static int unlock_tables(struct comparison_pair *p, struct err *e)
 {
 	return remote_run(p->server, e, "ROLLBACK TO SAVEPOINT unlocked");
@@ -77,7 +78,8 @@ static int open_target(struct comparison_pair *p, struct err *e)
 	return feed_changes.snapshot(&reverse, target, &unused, e);
 }
 
-/* A server's snapshot does not cover them, so this happens while the target stands still. */
+/* A server's snapshot does not cover definitions, so they are read while no changes are being
+ * applied to the target. */
 static int read_definitions(struct comparison_pair *p, int side, struct err *e)
 {
 	struct remote *r = &p->remotes[side];

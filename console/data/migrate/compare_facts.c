@@ -55,8 +55,9 @@ static bool opens_join(struct my_lexer l)
 	return false;
 }
 
-/* Servers print aliases with AS, and all else with "as". *groups has a bit for each open
- * parenthesis, which is set if that was skipped. */
+/* Whether to skip this token of an optimizer trace. Aliases are recognized by an uppercase AS;
+ * other uses are in lowercase. *groups has a bit for each open parenthesis, set if it was
+ * skipped. */
 static bool skip_traced(struct my_lexer *l, struct my_token t, uint64_t *groups)
 {
 	bool skips = t.word == W_AS && l->begin[t.at] == 'A';
@@ -427,7 +428,8 @@ static void add_schedule(struct describing *d, const struct ast *event)
 	add(d, "the schedule", NO_NAME);
 }
 
-/* Only those that all three have, and that change what a body does. */
+/* Adds the sql_mode, reduced to the modes that MySQL, MariaDB and drover all have and that affect
+ * what a stored program does. */
 static void add_modes(struct describing *d)
 {
 	static const char *const modes[] = {"STRICT",

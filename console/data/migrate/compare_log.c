@@ -115,8 +115,8 @@ static enum my_action action_of(const struct cascade *c, bool deleted)
 	return deleted ? c->foreign->on_delete : c->foreign->on_update;
 }
 
-/* A parent row was deleted or updated. Nothing tells the keys of its children any more, so the
- * tables that these affect in turn are compared whole. */
+/* Follows the cascade of a deleted or updated parent row beyond its children. The children's keys
+ * are not in the log, so the tables that they cascade to are compared whole. */
 static void pass_on(struct log_reading *g, struct cascade *c, bool deleted)
 {
 	bool deletes = deleted && c->foreign->on_delete == MY_CASCADE;
@@ -150,8 +150,8 @@ static void take_with_descendants(struct log_reading *g, struct table_pair *t)
 	}
 }
 
-/* The rows that refer to this one, whose `columns` these are; with NULL, those that refer to none.
- */
+/* Marks for comparison the child rows that refer to the parent `row`, whose referenced columns are
+ * `columns`. If `row` is NULL, marks those whose foreign key is NULL. */
 static void take_children(struct log_reading *g, const struct cascade *c,
 			  const struct relation *parent, const size_t *columns,
 			  const struct slice *row)
@@ -256,7 +256,7 @@ static void take_row(struct log_reading *g, const struct source_change *c)
 	}
 }
 
-/* Every table counts that the statement may name, in any database. */
+/* Treats a table as changed if any token of the statement could be its name, in any database. */
 static void take_schema_change(struct log_reading *g, const struct source_change *c)
 {
 	struct parse_options options = dictionary_text_options(c->session.sql_mode);
@@ -279,7 +279,8 @@ static void take_schema_change(struct log_reading *g, const struct source_change
 	}
 }
 
-/* If the table had other columns at that place, a schema change follows, and it is taken whole. */
+/* Returns the table's current columns. If it had others at this point in the log, a schema change
+ * follows, which causes the whole table to be compared. */
 static int describe_source(void *ctx, size_t database, const char *table,
 			   const struct relation **ret_relation, struct err *e)
 {

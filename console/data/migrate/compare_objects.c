@@ -40,8 +40,8 @@ static void put_expanded(const struct side *server, const char *trace, struct bu
 	buf_done(&sql);
 }
 
-/* Adds "rewritten": the query as the server prints it, or "" if it does not. The optimizer's trace
- * has it before any rows have influenced it, which the note of EXPLAIN does not. */
+/* Adds "rewritten": the query as the server prints it, or "" if it does not. It comes from the
+ * optimizer trace, because the text in EXPLAIN's note can depend on the tables' rows. */
 static int rewrite(struct remote *server, json_t *fact, struct err *e)
 {
 	const char *query = json_field_text(fact, "query");
@@ -165,7 +165,8 @@ static int compare_pair(struct object_pair *o, struct err *e)
 
 /* --- objects --- */
 
-/* A trigger also gets the one that runs before it. The first fact of each is its timing. */
+/* The facts of an object. A trigger gets an extra fact that names the trigger which runs before it:
+ * the previous object, if their first facts (the timing) are equal. */
 static json_t *facts_of(const struct stored_objects *objects, size_t i, const struct side *server)
 {
 	const struct stored_object *o = &objects->all[i];

@@ -69,7 +69,7 @@ static uint64_t hash(const struct table_scan *s, const void *bytes, size_t n)
 	return h;
 }
 
-/* Of ZEROFILL, and after the point. */
+/* Strips leading zeros (from ZEROFILL) and trailing zeros after the decimal point. */
 static struct slice without_zeros(struct slice digits)
 {
 	while (digits.n > 1 && digits.p[0] == '0' && digits.p[1] != '.')
@@ -313,7 +313,8 @@ static uint64_t distance(const uint64_t rows[SIDES])
 					   : rows[TARGET] - rows[SOURCE];
 }
 
-/* false: all are equal. Those that are left out count with their least number of differences. */
+/* Chooses as many differing buckets for the second pass as fit into memory; false: none differs.
+ * For each of the others, a lower bound of its differences is counted. */
 static bool choose_buckets(struct table_scan *s)
 {
 	uint64_t rows = 0;

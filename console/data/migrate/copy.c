@@ -11,7 +11,8 @@
 
 /* From this size on, the cluster builds an index faster than it maintains one. */
 #define LATE_KEYS_ROWS 100000
-#define LATE_KEYS_SHARE 3 /* they take about a third as long as the rows */
+/* For the progress estimate: adding keys afterwards takes about a third as long as the rows. */
+#define LATE_KEYS_SHARE 3
 #define VALUE_BYTES_MAX (REMOTE_SQL_BYTES_MAX / 2)
 #define LINE_MS 10000
 
@@ -166,7 +167,8 @@ static int copy_rows(struct migrate_copy *c, struct remote *from, struct err *e)
 	return rc ? err_wrap(e, "cannot copy %s.%s", t->database, t->name) : 0;
 }
 
-/* Closes the connection that these tables need, which releases their locks. */
+/* Copies either the locked tables or the others, and then closes the connection that they were read
+ * through, which releases their locks. */
 static int copy_tables(struct migrate_copy *c, bool locked, struct err *e)
 {
 	struct remote *from = locked ? &c->source.locker : &c->source.reader;

@@ -105,7 +105,8 @@ static int touch_tables(struct remote *r, const char *name, const struct source_
 	return 0;
 }
 
-/* Keeps the later definitions, whose counters cover the snapshot. */
+/* Reads the definitions again, and fails if they have changed. Keeps the new copies, because their
+ * AUTO_INCREMENT counters are at least as recent as the snapshot. */
 static int read_again(struct remote *r, const char *name, struct source_database *d, struct err *e)
 {
 	char collation[DICTIONARY_COLLATION_SIZE];

@@ -121,7 +121,7 @@ void copy_target_use(struct copy_target *t, size_t database)
 
 /* --- definitions --- */
 
-/* The other runs' fences come first. */
+/* Drops everything but the bookmark and this run's fence. Other runs' fences are dropped first. */
 static int drop_all(struct copy_target *t, struct err *e)
 {
 	const char *name = database_of(t);
@@ -147,7 +147,8 @@ static int drop_all(struct copy_target *t, struct err *e)
 	return rc;
 }
 
-/* Whoever takes over after the check finds this fence. Its second row is for put_fence(). */
+/* The fence is created before the claim is checked, so a run that takes over later finds and drops
+ * it. The fence's second row is for put_fence(). */
 static int empty_database(struct copy_target *t, struct err *e)
 {
 	if (open_session(t, &t->remote, e) ||
@@ -295,7 +296,8 @@ static int await_lane(struct copy_target *t, struct copy_lane *l, struct err *e)
 	return rc;
 }
 
-/* Makes the INSERT fail without the fence. A duplicate still fails, as the query has two rows. */
+/* Appends a clause that names the fence, so that the INSERT fails if the fence is gone. A duplicate
+ * key is still an error, because the subquery returns two rows. */
 static void put_fence(const struct copy_target *t, struct buf *sql)
 {
 	remote_format(sql, " ON DUPLICATE KEY UPDATE %N = (SELECT id FROM %N)",

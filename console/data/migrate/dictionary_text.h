@@ -22,8 +22,8 @@ void dictionary_text_unguard(struct stored_object *o);
 bool dictionary_text_is_sqlite(const struct stored_object *o);
 /* Ignores the counters of tables. */
 bool dictionary_text_is_same(const char *a, const char *b);
-/* The part of table->sql, possibly empty, that has its last plain keys. Unless `alter` is NULL, it
- * gets the statement that gives a table without that part the whole definition. */
+/* Returns the part of table->sql, possibly empty, with the trailing keys that can be added after
+ * the rows. Unless `alter` is NULL, the ALTER TABLE that adds them is appended to it. */
 struct slice dictionary_text_last_keys(const struct stored_object *table, struct buf *alter);
 
 #endif

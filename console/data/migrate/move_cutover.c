@@ -14,7 +14,8 @@
 #define REMINDER_MS 10000
 #define WATCH_POLL_MS 500
 
-/* Leaves little for the comparison during which nobody can write. */
+/* Compares while the source still takes writes, so that the final comparison, during which nobody
+ * can write, is short. */
 static int compare_ahead(struct move *v, struct err *e)
 {
 	for (unsigned i = 0; i < COMPARISONS_MAX && move_has_log(v); i++) {
@@ -49,8 +50,8 @@ static int freeze(struct move *v, struct err *e)
 	return 0;
 }
 
-/* Another command may have finished the cutover, or be about to; the claim waits for that. Only the
- * target can tell, so without it the cluster stays read-only. */
+/* Removes from v->frozen the databases that another command has cut over; acquiring the claim waits
+ * for one in progress. Only the target knows, so if it is unreachable they stay read-only. */
 static int exclude_finished(struct move *v, struct err *e)
 {
 	if (remote_open(&v->target, v->m.target, NULL, e) ||
@@ -136,7 +137,8 @@ static int await_stop(struct move *v, struct err *e)
 	return err_set(e, ERR_REFUSED, "interrupted");
 }
 
-/* A read-only namespace does not merge them, so the server would never get them. */
+/* Fails if replicas have queued offline writes. A read-only namespace does not merge them, so the
+ * server would never get them. */
 static int check_queues(const struct move *v, struct err *e)
 {
 	for (size_t i = 0; i < v->m.databases_n; i++) {
@@ -177,7 +179,8 @@ static int salvage(struct move *v, struct err *e)
 	/* This ends a transaction that the applier has left open. */
 	if (move_release(v, e) || move_acquire(v, e))
 		return e->code;
-	/* Meanwhile, a cutover that has failed may have had its turn and opened the cluster. */
+	/* While the claim was released, another command's failed cutover may have made the cluster
+	 * writable again. */
 	if (v->source.link.connection && migration_exports(&v->m) && freeze(v, e)) {
 		if (cli_interrupted())
 			return e->code;
@@ -194,7 +197,8 @@ static int salvage(struct move *v, struct err *e)
 	return 0;
 }
 
-/* Keeps the way back open, and makes the cutover final. */
+/* Makes the cutover final by recording it in the bookmarks. First has the target retain its log
+ * from here on, for a later migration back. */
 static int record(struct move *v, struct err *e)
 {
 	const struct changes_kind *log = changes_of(v->m.target);
@@ -276,7 +280,7 @@ static int watch(struct move *v, uint64_t ms, struct err *e)
 		for (size_t i = 0; rc == ERR_EXISTS && i < v->m.databases_n; i++) {
 			if (bookmark_read(&v->source, v->m.databases[i], &v->opposite[i], e))
 				return e->code;
-			/* That run has checked what came before its own writes. */
+			/* A migration back has begun, and has checked for writes before its own. */
 			if (is_returning(v, i))
 				return 0;
 		}
@@ -299,7 +303,8 @@ static int watch(struct move *v, uint64_t ms, struct err *e)
 	return 0;
 }
 
-/* After a command that was killed between two bookmarks, only the others are left to settle. */
+/* Reduces the migration to the databases that are not cut over yet. An earlier command may have
+ * been killed after updating only some of the bookmarks. */
 static void keep_unfinished(struct move *v)
 {
 	size_t n = 0;

@@ -22,7 +22,7 @@ enum need {
 	NEEDS,
 };
 
-/* The databases that have one need, and their places among all. */
+/* The databases that have the same enum need, and their indexes in the whole migration. */
 struct subset {
 	struct migration m;
 	size_t index[MIGRATION_DATABASES_MAX];
@@ -240,7 +240,7 @@ static int begin_phase(struct move *v, const struct subset *s, size_t i, struct 
 	return bookmark_write(&v->target, s->m.databases[i], v->m.token, &b, e);
 }
 
-/* A copy survives a failover, which the run's own connection may not have. */
+/* Reconnects first, because the copy may have continued through a failover that broke v->target. */
 static int record_copy(struct move *v, const struct subset *s, const struct positions *at,
 		       struct err *e)
 {

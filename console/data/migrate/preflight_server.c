@@ -452,7 +452,7 @@ static int preview_accounts(struct preflight *p, json_t **ret_accounts, struct e
 			preflight_need(p, FINDING_ERROR, "CREATE USER, GRANT OPTION ON *.*",
 				       "create accounts for --users");
 	}
-	/* Before a copy, accounts_copy() is about to say the same. */
+	/* Warn only with PREFLIGHT_ALL: before a copy, accounts_copy() reports the same anyway. */
 	json_array_foreach(*ret_accounts, i, account)
 	{
 		preflight_about(p, "account %s", json_field_text(account, "account"));

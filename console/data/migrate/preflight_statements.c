@@ -83,7 +83,8 @@ static bool is_variable(const struct stored_program *g, const struct ast *column
 	       (slice_is(row->text, "NEW") || slice_is(row->text, "OLD"));
 }
 
-/* The first node after g->copied that only a program can have. Children need not be in order. */
+/* Finds the first variable or INTO clause after g->copied; these are valid only in a stored
+ * program. All children are searched, because they need not be in the order of the text. */
 static const struct ast *next_local(const struct stored_program *g, const struct ast *x)
 {
 	const struct ast *first = NULL;
@@ -240,7 +241,8 @@ struct digest_counts {
 	size_t truncated, undecided;
 };
 
-/* Nothing marks a cut. A server stores two bytes for each token, and each name with its length. */
+/* A truncated digest is not marked as such, so this estimates its stored size: two bytes for each
+ * token, plus each name with its length. */
 static bool may_be_truncated(const char *digest, uint64_t limit_bytes)
 {
 	struct parse_options options = dictionary_text_options(NULL);

@@ -314,8 +314,9 @@ static void put_equal(const struct relation_column *c, struct slice value, struc
 		relation_put_value(c, value, b);
 		return;
 	}
-	/* The cluster has the double nearest to the digits. A server rounds the fraction alone, and
-	 * MySQL's index finds only that double. */
+	/* A DOUBLE(m,d) can be stored as either of two doubles: the cluster takes the one nearest
+	 * to the digits, a server rounds the fraction separately. MySQL's index needs an exact
+	 * match. */
 	double unit = pow(10, scale);
 	remote_format(b, "(%N=", c->name);
 	buf_printf(b, "%.*f", scale, v);
@@ -341,7 +342,8 @@ static void put_identical(const struct relation_column *c, struct slice value, s
 		remote_format(b, "=CAST(CONVERT(%N USING utf8mb4) AS BINARY)", c->name);
 		return;
 	}
-	/* After a return, MySQL may still have the decimal 1.10 where the cluster has 1.1. */
+	/* After a migration back, MySQL may still have the decimal 1.10 where the cluster has
+	 * 1.1. */
 	remote_format(b, " IN (CAST(%N AS BINARY),CAST(CAST(CAST(%N AS CHAR) AS JSON) AS BINARY))",
 		      c->name, c->name);
 }

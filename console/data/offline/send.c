@@ -21,7 +21,8 @@ static bool is_own(const struct queue_sending *s, uint64_t ns, uint64_t origin)
 	       (!c->origin || !origin || c->origin == origin);
 }
 
-/* At least one transaction. Replacements for unreadable ones go apart, and are not counted. */
+/* Returns a batch of at least one transaction. Placeholders for unreadable transactions go into
+ * batches of their own, for which *ret_counts is false. */
 static struct slice next_batch(struct rd r, size_t bytes_max, bool *ret_counts)
 {
 	struct slice batch = slice_of(r.p, 0);
@@ -39,13 +40,12 @@ static int send_batch(struct caller *k, const struct queue_sending *s, struct sl
 		      struct sql_result *ret_result, struct err *e)
 {
 	const struct value params[MERGE_PARAMS_MAX] = {
-		value_int(MERGE_QUEUE),
-		value_int(s->contents->node),
-		value_text(slice_str(s->node_name)),
-		value_int((int64_t)s->contents->queue),
-		value_int(s->trusts_namespace ? (int64_t)s->ns : 0), /* 0: only if it is restored */
-		value_int((int64_t)clock_wall_us() + s->ahead_us),
-		value_blob(batch)};
+		value_int(MERGE_QUEUE), value_int(s->contents->node),
+		value_text(slice_str(s->node_name)), value_int((int64_t)s->contents->queue),
+		/* With 0, the leader merges only into a namespace that was restored from a
+		 * backup. */
+		value_int(s->trusts_namespace ? (int64_t)s->ns : 0),
+		value_int((int64_t)clock_wall_us() + s->ahead_us), value_blob(batch)};
 	const struct client_statement statement = {slice_str(MERGE_STATEMENT), params,
 						   MERGE_PARAMS_MAX};
 	const struct client_request r = {.namespace = s->namespace,

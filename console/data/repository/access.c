@@ -192,7 +192,8 @@ static int read_authorities(json_t *target, struct err *e)
 	return rc ? err_wrap(e, "AWS_CA_BUNDLE") : 0;
 }
 
-/* The nodes have another environment, so what it says becomes part of the URL. */
+/* Adds a URL parameter from the environment variable `first`, or else `second`, unless the URL has
+ * it. The nodes do not see this process's environment. */
 static void add_parameter(struct buf *url, const char *name, const char *first, const char *second)
 {
 	const char *value = variable(first) ? variable(first) : variable(second);
@@ -308,7 +309,8 @@ int access_find(struct cli *cli, const char *url, struct access *a, struct err *
 			       ? err_wrap(e, "cannot use the cluster's own repository")
 			       : use_own(cli, own, a, e);
 	int rc = access_read(cli, url, false, a, e);
-	/* ~/.aws/credentials may well be for something else. */
+	/* Credentials found only in ~/.aws/credentials may be for another bucket, so in that case
+	 * the cluster's are preferred. */
 	bool complete = !rc && (!is_s3(url) || cli_given(cli, "credentials") ||
 				variable(credentials[0].variable));
 	if (complete || own_repository_target(cli, false, &own, &ignored))

@@ -93,7 +93,7 @@ static int check_result(const struct cli *cli, const struct download_options *o,
 {
 	const char *owner = json_field_text(result, "cluster_id");
 
-	/* That of 0.3.0 ignores the position. */
+	/* A droverd of release 0.3.0 ignores the position, and reports no "losses". */
 	if (o->until.seq && !json_object_get(result, "losses"))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "the local droverd is too old to restore to a position; upgrade it");

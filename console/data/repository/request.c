@@ -23,7 +23,7 @@ static int exchange(const json_t *request, json_t **ret_result, struct err *e)
 		rc = err_set(e, ERR_PROTOCOL, "the response of droverd replay is malformed");
 	if (rc == ERR_DISK_FULL)
 		err_wrap(e, "set TMPDIR to a directory with space for all the data");
-	/* To the caller, that code would mean the cluster. */
+	/* The caller would take ERR_UNREACHABLE to mean the cluster, not the repository. */
 	if (rc == ERR_UNREACHABLE)
 		rc = e->code = ERR_IO;
 	local_agent_free(agent);

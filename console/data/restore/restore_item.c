@@ -127,7 +127,8 @@ static int check_readable(const struct restore_item *r, struct err *e)
 	return rc;
 }
 
-/* The users' tables must come to the shards in which they are looked for. */
+/* Checks that the target has, or will get, the backup's number of user shards. Otherwise per-user
+ * tables would be restored to shards in which they are not looked up. */
 static int check_user_shards(const struct restore_item *r, bool copies_rows, struct err *e)
 {
 	unsigned has = 0, needs = user_shard_count(r->stamp.options);
@@ -155,7 +156,7 @@ int restore_item_confirm(struct restore_item *r)
 		return EXIT_DONE;
 	if (check_readable(r, &e))
 		return cli_fail(r->cli, &e);
-	if (r->parent) { /* which creates it anew */
+	if (r->parent) { /* a user shard: restoring its parent creates it anew */
 		r->target = (struct target){
 			.client = r->cli->client, .namespace = r->namespace, .exists = true};
 		return EXIT_DONE;

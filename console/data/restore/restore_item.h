@@ -42,7 +42,7 @@ int restore_item_check(struct restore_item *r, struct err *e);
 /* These return an exit code. The first asks before data is dropped, or prints the dry run. */
 int restore_item_confirm(struct restore_item *r);
 int restore_item_write(struct restore_item *r);
-/* Replaces both for --into. */
+/* For --into: called instead of restore_item_confirm() and restore_item_write(). */
 int restore_item_copy_rows(struct restore_item *r);
 void restore_item_done(struct restore_item *r);
 

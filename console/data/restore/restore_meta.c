@@ -13,7 +13,7 @@
 
 #define USERS "FROM users WHERE role <> 'dropped'"
 #define SETTINGS "FROM secrets WHERE " META_IS_SETTING
-/* Without those from 'drover init' or an upgrade, which a restore keeps. */
+/* The settings other than those made by 'drover init' or an upgrade, which a restore keeps. */
 #define OWN_SETTINGS                                                         \
 	SETTINGS " AND name NOT IN ('setting:transactions.mysql_defaults', " \
 		 "'setting:transactions.mysql_compat')"                      \

@@ -52,7 +52,8 @@ int undo_history_add(struct undo_history *h, uint64_t namespace, const struct lo
 			h->maker = (struct table_events_maker){.out = &h->made};
 		} else if (r.kind == RECORD_TEXT) {
 			table_events_add_statement(&h->maker, r.text);
-		} else if (r.kind == RECORD_SCHEMA) { /* the leader knew more */
+		} else if (r.kind == RECORD_SCHEMA) {
+			/* The leader's events replace those derived from the SQL text. */
 			buf_clear(&h->made);
 			buf_append(&h->made, r.text.p, r.text.n);
 		} else if (r.kind == RECORD_END && !record_continues(&it.head)) {

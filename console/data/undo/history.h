@@ -33,7 +33,7 @@ void undo_history_done(struct undo_history *h);
 int undo_history_add(struct undo_history *h, uint64_t namespace, const struct log_entry *entry,
 		     struct err *e);
 
-/* The way of one table through the events. */
+/* A cursor that follows one table through the events, including its renames. */
 struct undo_walk {
 	const struct undo_history *history;
 	size_t next;
@@ -43,10 +43,10 @@ struct undo_walk {
 	const struct undo_event *loss;
 };
 
-/* Begins at a change that follows so many statements of the transaction at this position. */
+/* Starts a walk after the first `statements` statements of the transaction at `position`. */
 struct undo_walk undo_walk_from(const struct undo_history *h, struct tx_position position,
 				uint32_t statements, struct slice table);
-/* The next change of the table's columns; NULL: it has its current name. */
+/* Returns the next change to the table's columns. NULL: no more; w->table is its current name. */
 const struct table_change *undo_walk_next(struct undo_walk *w);
 struct undo_walk undo_walk_end(struct undo_walk w);
 

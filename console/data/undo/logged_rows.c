@@ -137,7 +137,8 @@ static void note_dropped(struct undo_table *t, struct slice name)
 	wire_bytes(&t->dropped, name);
 }
 
-/* Only what the undo would have to write counts. */
+/* Records columns whose old value cannot be restored, because they were dropped or it no longer
+ * fits their type. Only columns that the undo would have to write are considered. */
 static void note_losses(struct undo_table *t, const struct record *r)
 {
 	for (uint32_t i = 0; r->kind != RECORD_INSERT && i < t->shape.n; i++) {

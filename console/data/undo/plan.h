@@ -32,18 +32,18 @@ struct undo_row {
 	struct slice reason;	/* why it is blocked or in conflict */
 };
 
-/* A row can be found by the hashes of keys. */
+/* A claim is an index entry that maps a hash to a row of the plan. The kind says what is hashed. */
 enum undo_claim {
-	UNDO_CLAIM_KEY,	    /* the primary key that it is to get back */
-	UNDO_CLAIM_PARENT,  /* a key that it is to refer to again */
-	UNDO_CLAIM_CONTENT, /* of a row to insert */
-	UNDO_CLAIM_HELD,    /* a referenced key that it had before or after the transaction, */
-	UNDO_CLAIM_MOVED,   /* … and has exchanged for another */
+	UNDO_CLAIM_KEY,	    /* the primary key that the undo will give the row back */
+	UNDO_CLAIM_PARENT,  /* a foreign key value that the undo will restore */
+	UNDO_CLAIM_CONTENT, /* the content of a row that the undo will insert */
+	UNDO_CLAIM_HELD,    /* a referenced key of a row that was inserted or deleted */
+	UNDO_CLAIM_MOVED,   /* a referenced key's value before or after an update */
 	/* From later transactions: */
-	UNDO_CLAIM_DELETED, /* the one that deleted it, and its content then */
-	UNDO_CLAIM_RIVAL,   /* the identity of a new row with a key that it needs */
-	UNDO_CLAIM_FREED,   /* the undo that removed such a row */
-	UNDO_CLAIM_SETTLED, /* the one that made it UNDO_NOT_NEEDED */
+	UNDO_CLAIM_DELETED, /* the transaction that deleted the row, and the row's content then */
+	UNDO_CLAIM_RIVAL,   /* the identity of another row that has taken a key which it needs */
+	UNDO_CLAIM_FREED,   /* the undo that removed such a rival row, and the table */
+	UNDO_CLAIM_SETTLED, /* the transaction that made it UNDO_NOT_NEEDED, and the table */
 };
 
 struct undo_plan;
@@ -57,7 +57,7 @@ int undo_plan_find(struct undo_plan *p, const struct undo_table *t, struct slice
 /* The row after, or before, the one with row->id, in one of the states: a set of 1 << state. */
 int undo_plan_next(struct undo_plan *p, unsigned states, struct undo_row *row, struct err *e);
 int undo_plan_previous(struct undo_plan *p, unsigned states, struct undo_row *row, struct err *e);
-/* Some row with this claim, which is removed. */
+/* Finds any row with this claim, and removes the claim. */
 int undo_plan_take_claim(struct undo_plan *p, enum undo_claim kind, uint64_t hash,
 			 struct undo_row *ret_row, struct err *e);
 /* Some row that has MOVED a key which another row has held or moved too. */
@@ -71,7 +71,7 @@ void undo_plan_cells(const struct undo_row *row);
 
 int undo_plan_store(struct undo_plan *p, const struct undo_row *row, struct err *e);
 int undo_plan_remove(struct undo_plan *p, int64_t id, struct err *e);
-/* Unless the row is then blocked, it is no longer followed. */
+/* Sets a row's state. Unless that is UNDO_BLOCKED, the row is no longer followed in the log. */
 int undo_plan_settle(struct undo_plan *p, int64_t id, enum undo_state state, struct slice reason,
 		     struct err *e);
 int undo_plan_claim(struct undo_plan *p, enum undo_claim kind, uint64_t hash, int64_t id,

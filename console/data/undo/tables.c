@@ -8,7 +8,8 @@
 #include <math.h>
 #include <xxhash.h>
 
-/* The primary key is the rowid unless it has an index. That of a table with rowid ends with it. */
+/* Selects a table's SQL, whether it is a shadow table, and whether its primary key's index includes
+ * a rowid. The last is NULL without such an index, as when the primary key is the rowid. */
 static const char table_query[] =
 	"SELECT sql, (SELECT type = 'shadow' FROM pragma_table_list(m.name)), "
 	"(SELECT min(x.cid) < 0 FROM pragma_index_list(m.name) i, pragma_index_xinfo(i.name) x "

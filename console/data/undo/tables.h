@@ -34,7 +34,7 @@ struct undo_table {
 	char *name;
 	bool exists, is_shadow;
 	bool changed;	   /* by the transaction */
-	char *logged_name; /* by which that knew it */
+	char *logged_name; /* its name at the time of that transaction */
 	struct undo_column *columns;
 	uint32_t declared_n;
 	uint32_t width;		  /* with a hidden rowid */
@@ -85,6 +85,7 @@ bool undo_key_is_complete(const struct undo_key *k, const struct undo_cell *row)
  * may have either. */
 struct slice undo_key_encode(const struct undo_key *k, const struct undo_cell *row, struct buf *b);
 uint64_t undo_key_hash(const struct undo_key *k, const struct undo_cell *row);
-bool undo_cells_equal(const struct undo_cell *a, const struct undo_cell *b); /* and known */
+/* false if either cell is unknown. */
+bool undo_cells_equal(const struct undo_cell *a, const struct undo_cell *b);
 
 #endif

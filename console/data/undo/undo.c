@@ -13,7 +13,8 @@ uint64_t undo_tag(struct tx_position p)
 {
 	struct tx_position_text name = tx_position_text(p);
 
-	/* Without its two highest bits, a sequence number is not taken for SQL_FENCED. */
+	/* Keeps a sequence number's two highest bits clear, so that it cannot look like
+	 * SQL_FENCED. */
 	return XXH64(name.text, strlen(name.text), 0) >> (UNDO_TAG_SHIFT + 2);
 }
 

@@ -40,13 +40,13 @@ struct undo {
 	uint64_t namespace_id, time_us;
 	bool sharded;	      /* it is a user shard, or has some */
 	bool merges;	      /* replicas may have offline writes for it */
-	bool logs_old_values; /* the namespace does, by now */
-	bool from_backup;     /* some old values are */
+	bool logs_old_values; /* the namespace currently logs old values */
+	bool from_backup;     /* some old values were read from the backup */
 	bool atomic;	      /* one batch holds all that is pending */
 	struct undo_tables tables;
 	struct undo_plan *plan;
-	/* After a refusal: the tables that it has dropped, each with its NUL, and whether another
-	 * schema change is the reason. */
+	/* After a refusal: the NUL-terminated names of the tables that the transaction dropped, and
+	 * whether another schema change is the reason. */
 	struct buf dropped;
 	bool alters;
 	bool recreated; /* one of those tables exists again */
@@ -61,8 +61,8 @@ struct undo {
 	struct tx_position end; /* of the transaction */
 	uint64_t next_seq;	/* the first entry that undo_later.c has not read */
 	uint64_t client, transactions, commits;
-	int64_t batch_first, batch_last; /* the ids of the rows that are locked, */
-	bool batch_outdated;		 /* … and whether the log has news of one */
+	int64_t batch_first, batch_last; /* range of ids of the rows in the open batch */
+	bool batch_outdated;		 /* a later transaction has affected one of them */
 	struct buf key, old, new, later, response;
 };
 
@@ -86,7 +86,7 @@ struct tx_position undo_position_of(const struct change_line *l);
 /* Passes the namespace's changes in these entries to take(), which may be NULL. */
 int undo_read_log(struct undo *u, uint64_t first, uint64_t last, change_take_line *take, void *ctx,
 		  struct err *e);
-/* Begins the way of a table from the current change. */
+/* Starts following a table through the schema changes that come after the change `l`. */
 struct undo_walk undo_walk_of(const struct undo *u, const struct change_line *l,
 			      struct slice table);
 /* Replaces *b by the known cells. Call undo_store() afterwards, which checks the buffers. */

@@ -35,7 +35,8 @@ struct later {
 	uint64_t obstacles[OBSTACLES_MAX];
 };
 
-/* Names what a transaction has done to a row or a table. */
+/* Combines a transaction's tag with a row's hash or a table's number, for an obstacle or a
+ * claim. */
 static uint64_t tagged(uint64_t tag, uint64_t subject)
 {
 	return XXH64(&subject, sizeof subject, tag);
@@ -113,7 +114,7 @@ static int lose_key(struct later *c, enum undo_claim kind, struct undo_row *row,
 	return rc ? rc : undo_store(c->u, row, e);
 }
 
-/* Another row has got this key. */
+/* A later write has given another row this key: puts the rows that claim it into conflict. */
 static int take_key(struct later *c, enum undo_claim kind, const struct undo_key *key,
 		    const struct undo_cell *cells, struct err *e)
 {
@@ -226,12 +227,14 @@ static int take_write(struct later *c, struct undo_row *row, struct err *e)
 	int rc = c->kind == RECORD_DELETE ? take_delete(c, row, e) : take_update(c, row, e);
 	if (rc || row->state != UNDO_CONFLICT || !t->referenced_n)
 		return rc;
-	/* If the row has replaced another one, it must not get the children of that one. */
+	/* This row can no longer be undone. If it took over another row's key, the undo must not
+	 * restore that row's children, which would now refer to this one. */
 	undo_cells_get(undo_encode(&c->u->old, t, t->new), t->new, t->width);
 	return take_referenced_keys(c, t->new, t->new, e);
 }
 
-/* The row may have got another rowid. If several are equal, any one will do. */
+/* Handles an insert by another run of this undo. The row is matched by content, since it may have
+ * got another rowid. If several are equal, any one will do. */
 static int take_own_insert(struct later *c, struct err *e)
 {
 	uint64_t hash = undo_key_hash(&c->t->content, c->t->after);
@@ -258,7 +261,8 @@ static int take_restored(struct later *c, struct err *e)
 	return undo_store(c->u, &row, e);
 }
 
-/* Any deletion ends the claims, since another row may get this identity. */
+/* Handles the deletion of a row that had taken a needed key. Its RIVAL claims end even if the
+ * conflict stays, since another row may get this identity. */
 static int free_keys(struct later *c, struct err *e)
 {
 	uint64_t rival = undo_key_hash(&c->t->identity, c->t->before);
@@ -278,7 +282,8 @@ static int free_keys(struct later *c, struct err *e)
 	return rc;
 }
 
-/* What the undone transaction has done for the plan's rows in this table no longer counts. */
+/* A later transaction has itself been undone. Rows of this table that it had made UNDO_NOT_NEEDED,
+ * or whose keys it had freed, are now in conflict. */
 static int take_reversal(struct later *c, struct err *e)
 {
 	uint64_t hash = tagged(c->undoes, c->t->number);
@@ -349,7 +354,8 @@ static int take_change(void *ctx, const struct change_line *l, struct err *e)
 			  .kind = l->record->kind};
 	const struct undo_walk now = undo_walk_end(c.walk);
 	c.t = undo_tables_find(&u->tables, now.table);
-	/* A changed table has had no loss, so this is one that had its name. */
+	/* add_table() has verified that a changed table was not dropped or emptied since. So if
+	 * now.loss is set, this change is to another table that had the same name. */
 	if (!c.t || !c.t->exists || (now.loss && c.t->changed))
 		return 0;
 	c.tag = undo_tag(c.position);

@@ -152,7 +152,8 @@ static struct slice table_of(const struct undo *u, const struct change_line *l,
 	return is_selected(u, l, name) ? name : slice_str("");
 }
 
-/* This comes before a download, which may take long. */
+/* Checks that a change's table can be undone, and notes missing old values. This runs before the
+ * backup is downloaded, which may take long. */
 static int check_change(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct original *o = ctx;
@@ -422,7 +423,8 @@ int undo_complete_original(struct undo *u, struct err *e)
 		rc = row.verb == UNDO_DELETE ? complete_inserted(u, &row, e) : 0;
 	for (row.id = 0; !rc && (rc = undo_plan_next(u->plan, UNDO_OPEN_STATES, &row, e)) == 1;)
 		rc = row.reason.n ? leave_alone(u, &row, e) : 0;
-	/* Undoing only a part of that would give rows the wrong parent, without any violation. */
+	/* Refuses a transaction that moved a referenced key from one row to another. Undoing only
+	 * part of it would give rows the wrong parent without violating any constraint. */
 	if (!rc && (rc = undo_plan_find_passed_key(u->plan, &row, e)) == 1)
 		return err_set(
 			e, ERR_REFUSED,

@@ -86,7 +86,8 @@ static void put_on_table(FILE *f, const char *verb, uint32_t set, const char *pl
 	buf_done(&grant);
 }
 
-/* A set that began as a role is made in the same way, since no list of privileges gives it. */
+/* Privileges that came from a role are written as a GRANT of that role plus corrections, because no
+ * list of privileges gives the same set. */
 static void put_grant(FILE *f, uint32_t set, bool exists, const char *namespace, const char *to)
 {
 	bool everywhere = strcmp(namespace, "*") == 0;
@@ -103,8 +104,8 @@ static void put_grant(FILE *f, uint32_t set, bool exists, const char *namespace,
 		return;
 	}
 	snprintf(on, sizeof on, everywhere ? "%s" : "\"%s\"", namespace);
-	/* A grant outlasts its namespace, but then a role can only be added to an existing grant.
-	 */
+	/* A grant remains after its namespace is dropped. A role can be granted on a missing
+	 * namespace only if the user has a grant there, so grant SELECT first. */
 	if (role && !exists)
 		put_privileges(f, "GRANT", PRIVILEGE_SELECT, on, to);
 	if (role)

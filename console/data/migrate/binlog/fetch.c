@@ -66,7 +66,8 @@ static int request_log(struct remote *r, struct position from, unsigned flags, s
 	struct remote_rows files;
 	size_t i = 0;
 
-	/* NONE applies only until the first format description. */
+	/* Events have no checksum only until the first format description, which sets the
+	 * algorithm. */
 	if (mysql_link_connect(&r->link, &r->side->address, SILENCE_MS, e) ||
 	    remote_run(
 		    r, e,

@@ -5,7 +5,8 @@
 #include "common/buf.h"
 
 bool binlog_put_json(struct slice binary, struct buf *b);
-/* The text `before` with the changes that binlog_row_value_options = PARTIAL_JSON logs. */
+/* Appends the document `before` after applying `changes`, the partial update that is logged with
+ * binlog_row_value_options = PARTIAL_JSON. */
 bool binlog_put_changed_json(struct slice before, struct slice changes, struct buf *b);
 
 #endif

@@ -39,7 +39,8 @@ static struct slice read_databases(struct rd *r)
 	return slice_of(start, (size_t)(r->p - start));
 }
 
-/* Returns false after the last one that is needed: servers write newer ones later. */
+/* Reads one status variable of the event. Returns false when the rest can be skipped: servers write
+ * newer variables after those that are needed here. */
 static bool read_variable(struct binlog_query *q, struct rd *r, enum flavor source)
 {
 	static const uint8_t unused_bytes[256] = {[AUTO_INCREMENT] = 4,
@@ -126,7 +127,8 @@ int binlog_query_read(struct binlog_query *q, struct binlog_event *v, const stru
 
 void binlog_put_sql_mode(uint64_t sql_mode, enum flavor source, struct buf *b)
 {
-	/* Those that are left out stand for others, or only change what SHOW prints. */
+	/* By bit of sql_mode. Omitted modes only combine other modes, or change what SHOW
+	 * prints. */
 	const char *const names[] = {
 		"REAL_AS_FLOAT",
 		"PIPES_AS_CONCAT",

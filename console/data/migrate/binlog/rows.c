@@ -7,7 +7,8 @@
 
 enum { INSERT, UPDATE, DELETE };
 
-/* Stands for a value in an image's text, which may still move. */
+/* Placeholder pointer for a value in binlog_image.text, which may be reallocated until the whole
+ * row is read. */
 static const uint8_t in_text[1];
 
 void binlog_rows_init(struct binlog_rows *r, struct binlog_charsets *charsets)

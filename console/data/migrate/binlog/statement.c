@@ -7,7 +7,7 @@
 
 #define NAME_SIZE (2 * REMOTE_NAME_SIZE)
 
-/* A copy of it looks ahead. */
+/* The state of scanning a statement's tokens. To look ahead, copy it and advance the copy. */
 struct binlog_scan {
 	const struct binlog_query *q;
 	const char *database;
@@ -329,8 +329,8 @@ static enum binlog_effect of_statement(struct binlog_scan *s)
 	return take_object(s).internal ? LOGGED_NOTHING : of_write(s);
 }
 
-/* A server logs the executable comments that it has skipped as plain ones. The others lose their
- * conditions here, or the target might skip them. */
+/* Removes the version numbers from executable comments, or the target might skip them. The source
+ * has executed them all, because it logs those that it skipped as plain comments. */
 static void remove_comment_versions(struct buf *sql, const struct parse_options *syntax)
 {
 	struct my_lexer lexer = my_lexer_of(buf_slice(sql), syntax);

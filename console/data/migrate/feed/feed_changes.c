@@ -240,7 +240,8 @@ static int take_record(struct feed *f, struct source_change *c, struct err *e)
 
 /* --- entries --- */
 
-/* Each database gets its own, since the stamps differ. The one that was changed is the first. */
+/* Returns one SOURCE_COMMIT of the current entry. Each database gets its own, because their
+ * positions have different stamps. The database that the entry changed comes first. */
 static void take_commit(struct feed *f, struct source_change *c)
 {
 	size_t i = f->uncommitted >> f->database & 1 ? f->database
@@ -265,7 +266,7 @@ static int begin_entry(struct feed *f, const struct log_entry *entry, struct err
 			       "log entry %" PRIu64
 			       " cannot be decoded; use the cluster's version of drover",
 			       entry->index);
-	/* It may stand for a DROP DATABASE. */
+	/* Such a mark may be due to a DROP DATABASE, so check that the databases still exist. */
 	if (head.mark & RECORD_MARK_OPTIONS && cluster_log_find(f->m, &f->from, databases, e))
 		return e->code;
 	f->index = entry->index;

@@ -186,7 +186,8 @@ static bool convert(struct row_decoder *d, const struct my_type *type, struct va
 
 	if (!fault.number)
 		*v = converted;
-	/* information_schema has ? for some characters of their members, so the target decides. */
+	/* ENUM and SET values are left for the target to check, because information_schema shows
+	 * some characters of their members as '?'. */
 	return !fault.number || type->base == MY_ENUM || type->base == MY_SET;
 }
 
