@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DOUBLED_BYTES 65536 /* smaller ones grow in fewer steps */
+#define DOUBLED_BYTES 65536 /* the capacity doubles below this size, then grows by half */
 
 bool slice_eq(struct slice a, struct slice b)
 {

@@ -112,8 +112,8 @@ const char *buf_str(struct buf *b);
 
 struct blob {
 	atomic_uint refs;
-	uint32_t size_bytes; /* who fills it in may make it smaller */
-	uint32_t room_bytes; /* as it was made */
+	uint32_t size_bytes; /* may be reduced by the code that fills the blob */
+	uint32_t room_bytes; /* allocated size */
 	uint8_t data[];
 };
 

@@ -164,7 +164,7 @@ static void real_write_out(struct disk_file *f, uint64_t offset, uint64_t n)
 				 SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
 					 SYNC_FILE_RANGE_WAIT_AFTER);
 
-	/* A kernel or sandbox that does not offer the call has consumed no error. */
+	/* Keep the error for the next sync, unless it only means that the call is unsupported. */
 	if (rc != 0 && errno != ENOSYS && errno != EPERM && errno != EOPNOTSUPP &&
 	    errno != EINVAL && errno != ESPIPE)
 		atomic_store(&f->writeback_errno, errno);

@@ -11,7 +11,7 @@ static size_t skip_digits(const char *text, size_t at)
 	return at + strspn(text + at, "0123456789");
 }
 
-/* Only the forms in which results have numbers count, so that '007' and '+49' stay text. */
+/* Accepts numbers only as query results print them, so that '007' and '+49' stay text. */
 static bool read_number(struct slice string, struct value *ret)
 {
 	char text[NUMBER_BYTES_MAX];
@@ -33,7 +33,7 @@ static bool read_number(struct slice string, struct value *ret)
 		return false;
 	errno = 0;
 	int64_t integer = strtoll(text, NULL, 10);
-	/* A DECIMAL column shows an integer as 9007199254740993.00, which no real is. */
+	/* A DECIMAL prints an integer as 9007199254740993.00, which a double would round. */
 	bool is_integer =
 		whole && !errno && (point == end || integer > 1ll << 53 || integer < -(1ll << 53));
 	*ret = is_integer ? value_int(integer) : value_real(strtod(text, NULL));

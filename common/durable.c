@@ -43,7 +43,8 @@ int durable_mark(const char *path, struct err *e)
 	return durable_name(path, e);
 }
 
-/* Returns 0 or an errno. That of an earlier write is used only if errno may still be it. */
+/* Returns 0 or an errno. If an earlier write has failed, errno may have been overwritten since, so
+ * it is returned only if it is a typical write error; otherwise EIO. */
 static int flush(FILE *f)
 {
 	if (fflush(f) != 0)

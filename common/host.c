@@ -49,7 +49,7 @@ bool host_is_loopback(const char *host)
 		name[n - 1] = 0;
 	if (!bracketed && strcasecmp(name, "localhost") == 0)
 		return true;
-	/* The usual form; the others are getaddrinfo's. */
+	/* Dotted-quad IPv4; getaddrinfo() below parses IPv6 and short forms such as 127.1. */
 	if (inet_pton(AF_INET, name, &v4) == 1)
 		return !bracketed && ntohl(v4.s_addr) >> 24 == 127;
 	if (bracketed != (strchr(name, ':') != NULL) || getaddrinfo(name, NULL, &hints, &found))

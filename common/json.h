@@ -1,5 +1,4 @@
-/* What jansson leaves to do: fields that may be missing, and texts written without making an
- * object.
+/* Additions to jansson: reading optional fields, and writing JSON text without building objects.
  *
  * Threads: any.
  */

@@ -9,7 +9,7 @@
 void json_reader_init(struct json_reader *r, struct slice json, struct buf *ret_decoded)
 {
 	*r = (struct json_reader){.json = json, .decoded = ret_decoded, .first = true};
-	/* What is decoded is never longer than it was; a number needs a NUL. */
+	/* Decoding never makes a string longer; the extra byte is the NUL for strtod(). */
 	buf_init(ret_decoded, json.n + 1);
 }
 
@@ -19,7 +19,7 @@ static enum json_read bad(struct json_reader *r, const char *why)
 	return JSON_READ_BAD;
 }
 
-/* The next byte; 0 at the end, where no other byte 0 is valid either. */
+/* The next byte, or 0 at the end. A real NUL byte is never valid JSON either. */
 static uint8_t byte_at(const struct json_reader *r)
 {
 	return r->at < r->json.n ? r->json.p[r->at] : 0;
@@ -174,7 +174,7 @@ static enum json_read read_int(struct json_reader *r, struct slice digits, bool 
 	return JSON_READ_INT;
 }
 
-/* strtod needs an end that the input may lack. */
+/* Copies the number, since strtod() needs a terminating NUL that the input may lack. */
 static enum json_read read_real(struct json_reader *r, struct slice text)
 {
 	size_t len = r->decoded->len;

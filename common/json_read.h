@@ -45,8 +45,8 @@ struct json_reader {
 	/* Private: */
 	struct buf *decoded;
 	unsigned depth;
-	bool objects[JSON_READ_DEPTH]; /* not arrays */
-	bool first;		       /* no value has come yet where it reads */
+	bool objects[JSON_READ_DEPTH]; /* by depth: an object, not an array */
+	bool first;		       /* no value read yet at the current depth */
 };
 
 /* `decoded`: an empty buffer that was not initialised. The caller frees it, whatever happened. */

@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 
 #ifdef __SANITIZE_ADDRESS__
-/* Every blob gets its own memory, so that the sanitizer sees what is used too late or too far. */
+/* No reuse, so that the sanitizer detects use after free and out-of-bounds access. */
 
 void *large_new(size_t n)
 {
@@ -37,11 +37,11 @@ static struct {
 	pthread_mutex_t lock;
 	struct kept kept[LARGE_KEPT_MAX]; /* the last one was used last */
 	unsigned n;
-	unsigned unused; /* the first so many were not needed since large_trim */
+	unsigned unused; /* leading entries of `kept` that were not reused since large_trim */
 	size_t bytes;
 } spare = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* Blocks of about the same size can replace each other. What is never touched takes no memory. */
+/* Rounds sizes up so that blocks can be reused for similar sizes. Untouched pages cost nothing. */
 static size_t cap_of(size_t n)
 {
 	size_t step = n < MIB ? LARGE_BYTES_LEAST : MIB;

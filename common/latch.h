@@ -1,7 +1,7 @@
-/* Waits until callbacks of other threads have come, each once.
+/* A countdown latch: waits until n callbacks on other threads have each called latch_done.
  *
- * What a callback wrote before latch_done can be read after latch_wait. latch_done is the last
- * thing a callback does with what the waiting thread owns, since that may be gone right after it.
+ * What a callback wrote before latch_done can be read after latch_wait. After latch_done, a
+ * callback must not touch anything that the waiting thread owns, since that may already be freed.
  */
 #ifndef DROVER_COMMON_LATCH_H
 #define DROVER_COMMON_LATCH_H
@@ -25,7 +25,7 @@ static inline void latch_done(struct latch *l)
 	pthread_mutex_unlock(&l->lock);
 }
 
-/* Once, by the thread that made it; the latch is gone then. */
+/* Call it once, on the thread that created the latch. It also destroys the latch. */
 static inline void latch_wait(struct latch *l)
 {
 	pthread_mutex_lock(&l->lock);

@@ -13,7 +13,7 @@ static int load(struct library *l, struct err *e)
 
 	if (!handle) {
 		const char *why = dlerror();
-		/* A library that is there but cannot be used has another reason. */
+		/* Tell a missing library from one that is installed but fails to load. */
 		if (!why || strstr(why, "No such file"))
 			return err_set(e, ERR_NOT_FOUND,
 				       "%s (%s) is not installed; try apt-get install %s", l->text,

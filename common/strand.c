@@ -7,7 +7,7 @@
 #include <signal.h>
 
 #define GATHERED_MAX 16
-#define ROUNDS_OF_GUESTS 4 /* then a strand is left to its own thread */
+#define ROUNDS_OF_GUESTS 4 /* by a helping thread; then the strand's own takes over */
 #define VISITS_MAX 32	   /* in one strand_help */
 
 /* The strands that the calling thread has called since strand_gather. */
@@ -30,7 +30,7 @@ void strand_done(struct strand *s)
 	pthread_mutex_destroy(&s->lock);
 }
 
-/* Unlocks, too. */
+/* Releases the lock, and wakes the strand's sleeping thread if `needed`. */
 static void wake_if(struct strand *s, bool needed)
 {
 	bool wakes = needed && s->sleeps_until_us != 0;
@@ -50,7 +50,7 @@ static void wake(struct strand *s)
 
 void strand_call(struct strand *s)
 {
-	/* Whoever called first has seen to it that somebody comes. */
+	/* If a call is already pending, its caller has arranged for the strand to run. */
 	if (atomic_exchange(&s->called, true))
 		return;
 	if (noted.gathers && noted.n < GATHERED_MAX)
@@ -71,7 +71,7 @@ void strand_pass_on(void)
 		wake(noted.strands[--noted.n]);
 }
 
-/* Which strands a thread runs for others. */
+/* Which strands a helping thread runs: the quick ones, all that do not sync, or all. */
 enum helps { QUICK_ONES, BRIEF_ONES, ALL };
 
 /* Takes the next one: quick ones first, since others wait for what they report. NULL: there is
@@ -123,16 +123,18 @@ static void visit(struct strand *s)
 	pthread_mutex_lock(&s->lock);
 	if (!s->busy && !s->stopping && s->running) {
 		s->busy = true;
-		/* What a sync has called must not wait for the next one. */
+		/* One sync only, so that the strands that it calls need not wait for a second
+		 * sync. */
 		work(s, s->syncs ? 1 : ROUNDS_OF_GUESTS);
 		needed = atomic_load(&s->called) || s->stopping || s->due_us < s->sleeps_until_us;
 	}
 	wake_if(s, needed);
 }
 
-/* A sync of a good disk is over about as soon as a thread could be woken, and that would take a
- * processor from those that the sync waits for. So the other strands come after it. Meanwhile they
- * count as not called: should the disk hang, whoever needs them next runs them. */
+/* Runs a strand that syncs, and postpones the other noted strands unless the last sync was slow. A
+ * fast sync takes about as long as waking their threads, which would also take a processor from
+ * work that the sync waits for. Their `called` flags are cleared meanwhile, so that another
+ * thread's strand_call still runs them if the disk hangs. */
 static void visit_disk(struct strand *s)
 {
 	struct strand *later[GATHERED_MAX];
@@ -159,7 +161,7 @@ static void help(enum helps which)
 			visit_disk(s);
 			continue;
 		}
-		/* The others must not wait until a slow one is done. */
+		/* Wake the other strands' threads, so that they do not wait for this slow one. */
 		if (!s->quick)
 			strand_pass_on();
 		visit(s);
@@ -188,7 +190,7 @@ void strand_help_quickly(void)
 	help(QUICK_ONES);
 }
 
-/* The lock is held, but not meanwhile. May return early. */
+/* Called with the lock held, which is released while sleeping. May return early. */
 static void sleep_until(struct strand *s, uint64_t until_us)
 {
 	struct timespec until = {(time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000};

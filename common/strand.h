@@ -64,8 +64,7 @@ void strand_call(struct strand *s);
  * woken. */
 void strand_gather(void);
 void strand_help(bool may_stay);
-/* For a thread that others wait for, too: leaves strands that wait for the disk to their threads.
- */
+/* strand_help for a thread that must stay responsive: does not run strands that sync. */
 void strand_help_briefly(void);
 /* For a busy thread: runs only the quick ones. */
 void strand_help_quickly(void);

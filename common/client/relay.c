@@ -2,7 +2,7 @@
 
 #include "common/client/impl.h"
 
-#define EXPIRE_MS 100 /* for a node's refusal to arrive, which leaves the outcome known */
+#define EXPIRE_MS 100 /* time for a pending refusal to arrive, so that the outcome is known */
 
 bool client_is_connected(struct client *c)
 {

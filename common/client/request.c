@@ -12,7 +12,7 @@
 #define BODY_KEEP_BYTES (64u << 10)
 #define FULL_US 2000000u
 #define HOPS_MAX 3	/* redirects followed without a pause */
-#define LAST_TRY_MS 100 /* at least left for a write that is tried again; or a quarter of all */
+#define LAST_TRY_MS 100 /* least time left to retry a write; at most 1/4 of its timeout */
 #define TRY_MIN_MS 1000
 #define TRY_MAX_MS 5000
 
@@ -174,8 +174,8 @@ static void later(struct caller *k)
 	hub_timer_set(&c->hub->timers, &k->retry, due_us);
 }
 
-/* A write that has only been refused is known to be undone. Another try just before the deadline
- * would get no answer in time, and make its outcome unknown. */
+/* A write that has only been refused was certainly not executed. Another try just before the
+ * deadline would get no response in time, and make its outcome unknown. */
 static bool is_too_late_to_try(const struct caller *k)
 {
 	uint64_t needs_ms = k->timeout_ms / 4 < LAST_TRY_MS ? k->timeout_ms / 4 : LAST_TRY_MS;
@@ -220,8 +220,8 @@ static enum next after_failure(struct caller *k, int status, struct slice text)
 
 	note(k, status, text);
 	if (status == ERR_CLOSED && k->as_other && k->step == SQL_STEP_FIRST && k->lost_at < 0) {
-		/* Whatever it has begun there is never committed, so another leader may begin
-		 * again. */
+		/* A transaction begun on the lost node is never committed, so its first step may be
+		 * sent to another leader. */
 		k->lost_at = (int)k->target;
 	} else if (was_sent(status)) {
 		k->maybe_done = k->maybe_done || k->mode != SQL_READ;
@@ -258,7 +258,8 @@ static enum next after_redirect(struct caller *k, const struct sql_answer *a)
 	return k->hops++ < HOPS_MAX ? NEXT_NOW : NEXT_LATER;
 }
 
-/* A full leader transfers leadership to a node with space. false: there may still be one. */
+/* Whether to stop retrying: true FULL_US after the first call. Until then, a leader with a full
+ * disk may still transfer leadership to a node with space. */
 static bool stays_full(struct caller *k)
 {
 	uint64_t now_us = clock_mono_us();
@@ -461,7 +462,8 @@ static int send_to(struct caller *k, struct rpc_conn *conn, struct err *e)
 	return rc;
 }
 
-/* It may still be executing the first copy of the step. If it is back, the request ends. */
+/* Fails a try on the node `lost_at`, which may still be executing the first copy of the step. If
+ * that node is up again, ERR_CLOSED ends the request. */
 static int refuse_lost_node(struct rpc_conn *conn, struct err *e)
 {
 	return err_set(e, rpc_conn_is_up(conn) ? ERR_CLOSED : ERR_UNREACHABLE,
@@ -529,7 +531,8 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		uint64_t *index = seen_index(k, atomic_load(&k->space->group));
 		head.min_index = index ? *index : 0;
 	}
-	/* The namespace may be in another group now, whose followers would wait in vain. */
+	/* The namespace may have been recreated in another group, whose followers would wait in
+	 * vain for the old group's min_index. */
 	if (k->changed_meta && head.min_index && !(head.flags & SQL_OFFLINE))
 		head.level = SQL_LINEARIZABLE;
 	k->changed_meta = false;

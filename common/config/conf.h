@@ -112,9 +112,8 @@ struct conf_user {
 	uint8_t key[LINK_KEY_BYTES];
 };
 
-/* Limits that the file or the cluster sets, to any value. Their defaults yield to a streamed
- * result.
- */
+/* Limits that agent.ini or a cluster-wide setting sets explicitly, to any value. Only then do they
+ * apply to a streamed result; their defaults do not. */
 enum conf_chosen {
 	CONF_CHOSEN_ROWS = 1,
 	CONF_CHOSEN_ANSWER_MB = 2,
@@ -175,12 +174,12 @@ struct agent_conf {
 	_Atomic uint32_t flush_ms;	  /* 1000: maximum delay of a lazy commit */
 	_Atomic uint32_t verify_every_ms; /* a day between comparisons of data; 0: none */
 	_Atomic bool auto_repair;	  /* yes: damaged files are replaced without being asked */
-	_Atomic uint64_t scrub_bytes;	/* scrub_mb, 2: read in a second to find damage; 0: none */
-	uint64_t reserve_bytes;		/* reserve_mb, 256: disk space kept for a full disk */
-	_Atomic uint32_t flush_rows;	/* 200000 */
-	_Atomic uint32_t online_rows;	/* 20000: larger tables are changed beside the writer */
-	_Atomic bool statistics;	/* yes: they are gathered without ANALYZE too */
-	_Atomic uint64_t compact_bytes; /* compact_mb, 16: least unused space that is returned */
+	_Atomic uint64_t scrub_bytes; /* scrub_mb, 2: bytes checked for damage per second; 0: off */
+	uint64_t reserve_bytes;	      /* reserve_mb, 256: disk space kept for a full disk */
+	_Atomic uint32_t flush_rows;  /* 400000 */
+	_Atomic uint32_t online_rows; /* 20000: DDL on larger tables runs alongside writes */
+	_Atomic bool statistics;      /* yes: gather index statistics without ANALYZE */
+	_Atomic uint64_t compact_bytes; /* compact_mb, 16: unused space that triggers a rewrite */
 	uint32_t batch_requests;	/* 512 requests in one entry */
 	_Atomic uint32_t batches_inflight; /* 4 uncommitted entries per namespace */
 	uint32_t statements;		   /* 256 prepared statements kept per connection */
@@ -196,10 +195,10 @@ struct agent_conf {
 	_Atomic uint32_t statement_ms;	  /* 10000 */
 	_Atomic uint64_t statement_bytes; /* statement_mb, 1024 */
 	_Atomic uint32_t busy_ms;	  /* 50: longer writes run offloaded; 0: never */
-	_Atomic uint32_t write_ms;     /* 600000: to which a request may raise that for a write */
-	_Atomic uint64_t write_bytes;  /* write_mb, 4096: of the changes of one request */
+	_Atomic uint32_t write_ms;	  /* 600000: highest time limit that a write may request */
+	_Atomic uint64_t write_bytes;	  /* write_mb, 4096: of the changes of one request */
 	_Atomic uint32_t slow_ms;      /* 1000: statements that take longer are logged; 0: none */
-	_Atomic uint32_t slow_link_ms; /* 250: a longer round trip is a problem; 0: none is */
+	_Atomic uint32_t slow_link_ms; /* 250: longer round trips are reported; 0: never */
 	_Atomic bool statement_stats;  /* yes */
 	uint32_t request_ms;	       /* 10000: default deadline of a request */
 	_Atomic uint32_t rows;	       /* 100000 rows in an answer */

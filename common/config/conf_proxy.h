@@ -13,8 +13,8 @@ const struct conf_proxy *conf_proxy_find(const struct cluster_conf *c, const cha
 /* ERR_CONFIG: it listens nowhere, or beyond loopback with neither a certificate nor `insecure`, or
  * its settings for TLS do not fit together. */
 int conf_proxy_check(const struct conf_proxy *p, struct err *e);
-/* A section's paths are used on another host, and its socket in a unit and a crontab. True for "".
- */
+/* Whether the path is empty, or absolute and needs no quoting. A section's paths are used on
+ * another host, and its socket in a systemd unit and a crontab. */
 bool conf_proxy_path_is_plain(const char *path);
 #define CONF_PROXY_PLAIN "an absolute path of letters, digits, '.', '_' and '-'"
 

@@ -7,7 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* With [log]. Their fields are atomic, and the agent reads them again for each use. */
+/* The settings that apply without a restart, besides those of [log]. Their fields are atomic, and
+ * the agent reads them again for each use. */
 #define LIVE                                                                                  \
 	"wal.keep_entries|wal.keep_mb|store.flush_ms|store.flush_rows|store.verify_every_ms|" \
 	"store.batches_inflight|store.files_heal_mb|limits.statement_ms|limits.busy_ms|"      \

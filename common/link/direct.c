@@ -12,8 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* After so many reads or bytes in a row another thread goes on, so that this one can turn to other
- * links. */
+/* After this many consecutive reads or bytes, the link is requeued so that others get a turn. */
 #define READS_MAX 8
 #define READS_BYTES_MAX (256u << 10)
 #define ENDS (EPOLLRDHUP | EPOLLHUP | EPOLLERR)
@@ -50,7 +49,7 @@ void direct_end(struct link *l)
 	l->fd = -1;
 }
 
-/* After a read: whether this thread has to go on. If not, the link has been let go. */
+/* After a read: whether this thread must read again. If not, `reading` has been cleared. */
 static bool has_more(struct link *l, bool filled, bool nothing, bool enough)
 {
 	pthread_mutex_lock(&l->lock);
@@ -66,8 +65,8 @@ static bool has_more(struct link *l, bool filled, bool nothing, bool enough)
 	return more && !enough;
 }
 
-/* Reads and handles what there is, and lets the link go. If the link has failed, `reading` stays
- * set. true: input_begins was called. */
+/* Reads and handles the available data, then clears `reading`, unless the link has failed. Returns
+ * whether input_begins was called. */
 static bool read_link(struct hub *h, struct link *l)
 {
 	bool begun = false;

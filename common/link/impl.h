@@ -102,7 +102,7 @@ struct link {
 	uint64_t place; /* readers.c */
 	struct hub_timer deadline; /* for the dial, then for the hello */
 	bool extended;		   /* its hello has been given more time; the timer's thread */
-	bool greets_late;	   /* after the TLS handshake, which chooses its identity */
+	bool greets_late;	   /* the greeting waits for TLS to choose our identity */
 	struct hello *hello;	   /* NULL when complete */
 	struct frame_in in;
 
@@ -111,7 +111,7 @@ struct link {
 	unsigned submitting;
 	bool writing;
 	/* Only with `fd`: */
-	bool reading;  /* by one thread, or nobody yet */
+	bool reading;  /* a thread is reading; also set before direct_start */
 	bool again;    /* an event came meanwhile */
 	bool ending;   /* the stream's end or an error was reported, and has not been read yet */
 	bool stuck;    /* the write waits for room in the socket's buffer */
@@ -159,7 +159,7 @@ struct hub {
 	bool (*trust)(void *ctx, struct link_identity *claimed, enum link_purpose purpose);
 	void *trust_ctx;
 	uint32_t hello_ms, dial_ms, silence_ms, frame_bytes_max, links_max;
-	atomic_uint rush_pause_us; /* writes with less between them are in quick succession */
+	atomic_uint rush_pause_us; /* a shorter gap between writes counts as a burst (send.c) */
 	uint64_t queue_bytes_max;
 	void (*input_begins)(void);
 	void (*input_ended)(bool may_stay);
@@ -168,7 +168,8 @@ struct hub {
 	struct hub_timers timers;
 	struct hub_timer tick;
 	uint64_t tick_us;
-	uint64_t extensions_us[HUB_EXTENSIONS_MAX]; /* when they end; in.c, on the timer's thread */
+	/* When the extended hello deadlines expire. Used by in.c, on the timer thread. */
+	uint64_t extensions_us[HUB_EXTENSIONS_MAX];
 	pthread_t reaper;
 	bool reaping;
 

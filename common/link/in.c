@@ -8,9 +8,7 @@
 
 #define EXTENDED_HELLO 5 /* times the usual limit */
 #define REFUSED_LINGER_US 1000000
-#define FRAMES_BETWEEN_RELEASES                                          \
-	64 /* what a callback sends in answer waits no longer than these \
-	    */
+#define FRAMES_BETWEEN_RELEASES 64 /* replies are flushed after this many incoming frames */
 
 /* The blob with the frame that this thread is calling `frame` for. */
 static _Thread_local struct blob *frame_blob;
@@ -19,7 +17,7 @@ struct blob *link_keep(struct slice *part)
 {
 	struct blob *b = frame_blob;
 
-	/* Outside of the blob, the difference is not below its size. */
+	/* One unsigned comparison checks both bounds of the blob. */
 	if (b && (uintptr_t)part->p - (uintptr_t)b->data < b->size_bytes)
 		return blob_ref(b);
 	b = blob_new(part->p, (uint32_t)part->n);
@@ -204,7 +202,8 @@ static void give_verdict(struct link *l)
 
 	if (v == HELLO_WELCOME) {
 		l->peer = *peer;
-		if (l->accepted) /* a dialer has it already, and its timer may be reading it */
+		/* A dialed link has its purpose already, and its timer may be reading the field. */
+		if (l->accepted)
 			l->purpose = l->hello->purpose;
 		link_send_raw(l, &byte, 1, LINK_HELLO);
 		return;

@@ -68,7 +68,7 @@ void readers_stop(struct readers *r)
 {
 	if (!r->hub)
 		return;
-	/* Nobody reads it, so it wakes them all. */
+	/* The eventfd is never read, so it stays readable and wakes all threads. */
 	if (r->n > 0)
 		eventfd_write(r->end, 1);
 	while (r->n > 0)
@@ -133,7 +133,7 @@ void readers_remove(struct readers *r, struct link *l)
 	pthread_mutex_lock(&r->lock);
 	r->places[l->fd].link = NULL;
 	pthread_mutex_unlock(&r->lock);
-	/* Closing the descriptor would not do it, because NNG has the same socket open. */
+	/* close() would not remove it from the epoll set, because NNG has the same socket open. */
 	watch(r, l, EPOLL_CTL_DEL);
 }
 

@@ -55,13 +55,13 @@ void readers_stop(struct readers *r);
 
 /* Watches l->fd from now on, and sets l->place. false: no memory. */
 bool readers_add(struct readers *r, struct link *l);
-/* Makes the socket's state an event again, so that another thread takes over from the caller. */
+/* Re-arms the socket in epoll, so that another thread gets an event and takes over. */
 void readers_pass_on(struct readers *r, struct link *l);
 void readers_remove(struct readers *r, struct link *l);
 
-/* Whether another thread waits for events, so that the calling one of these threads need not. At
- * least one thread always gets `false` or waits: a thread counts as waiting until it has left
- * epoll_wait, and then asks itself. */
+/* Whether another reader thread is waiting for events, so that the calling one may do other work.
+ * At least one thread always gets `false` or waits: a thread counts as waiting until it has left
+ * epoll_wait, and then calls this function itself. */
 bool readers_can_spare(struct readers *r);
 
 #endif

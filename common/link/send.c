@@ -13,7 +13,7 @@
 #define HOLD_LINKS_MAX 16	    /* per thread; frames on further links are sent at once */
 #define HOLD_BYTES_MAX (128u << 10) /* above this a write is started even so */
 #define OUT_KEEP_BYTES (1u << 20)   /* memory kept in an out buffer between two writes */
-/* After so many writes or bytes in a row to a link's own socket, a thread of the hub goes on. */
+/* After this many consecutive writes or bytes on a link's socket, a hub thread takes over. */
 #define WRITES_MAX 16
 #define WRITES_BYTES_MAX (256u << 10)
 #define RUSH_WRITES 16 /* in quick succession */
@@ -24,7 +24,7 @@ static _Thread_local struct {
 	struct link *links[HOLD_LINKS_MAX];
 } hold;
 
-/* If there is data and no write is running, one begins: true. The lock must be held. */
+/* Starts a write and returns true if there is data and none is running. The lock must be held. */
 static bool write_begins(struct link *l)
 {
 	int state = atomic_load(&l->state);
@@ -57,9 +57,9 @@ static bool write_goes_on(struct link *l, size_t n)
 	return write_begins(l);
 }
 
-/* Writes to the link's own socket until nothing is queued, the socket's buffer is full or others
- * have had this thread for long enough; then a reader thread goes on when there is room. The lock
- * must be held, and is released meanwhile. */
+/* Writes to the link's own socket until nothing is queued, the socket's buffer is full, or
+ * WRITES_MAX or WRITES_BYTES_MAX is reached; a reader thread then continues when the socket is
+ * writable. The lock must be held, and is released meanwhile. */
 static void write_direct(struct link *l)
 {
 	struct iovec iov[OUT_IOV_MAX];
@@ -73,8 +73,8 @@ static void write_direct(struct link *l)
 		pthread_mutex_unlock(&l->lock);
 		ssize_t n = sendmsg(l->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT);
 		bool full = n < 0 && errno == EAGAIN;
-		/* The caller may hold locks, so the link is not closed here. This lets the reading
-		 * thread find what the other end has sent before it went, and then the end. */
+		/* The caller may hold locks, so the link is not closed here. After shutdown(), the
+		 * reading thread still gets the peer's last data, and then end of file. */
 		if (n < 0 && !full)
 			shutdown(l->fd, SHUT_RDWR);
 		pthread_mutex_lock(&l->lock);
@@ -87,7 +87,7 @@ static void write_direct(struct link *l)
 				readers_pass_on(&l->hub->readers, l);
 			}
 		} else if (full) {
-			/* If room was reported since the write began, no other event may follow. */
+			/* Retry if EPOLLOUT came during sendmsg(): it may not be reported again. */
 			l->stuck = !l->has_room;
 		} else {
 			more = false; /* and `writing` stays set */
@@ -96,9 +96,9 @@ static void write_direct(struct link *l)
 	l->wrote_us = clock_mono_us();
 }
 
-/* Frames that are sent one by one would cost a system call each, since every write is over before
- * the next frame comes. In a rush a thread of the hub therefore does the writing, and what is sent
- * until it gets there shares a write. */
+/* Detects a burst of writes. Each frame would cost a system call, since every write is over before
+ * the next frame comes. So in a burst a hub thread does the writing, and the frames that are queued
+ * until it wakes up share one write. */
 static bool is_rush(struct link *l)
 {
 	l->rush = clock_mono_us() - l->wrote_us < l->hub->rush_pause_us ? l->rush + 1 : 0;
@@ -130,8 +130,8 @@ static void write_submit(struct link *l)
 }
 
 /* Starts a write if there is data and none is running. Frames that were held back have been
- * combined already, so this thread writes them in a rush too. The lock must be held, and is
- * released. */
+ * combined already, so this thread writes them itself even in a burst. The lock must be held, and
+ * is released. */
 static void write_start(struct link *l, bool were_held)
 {
 	if (!write_begins(l)) {
@@ -209,10 +209,10 @@ static void count_frame(struct link *l, size_t body)
 	l->unsent_ticks = 0;
 }
 
-/* Whether a part is sent from where it is. */
+/* Whether a part is sent directly from the blob instead of being copied. */
 static bool is_kept(const struct blob *memory, struct slice part)
 {
-	/* Outside of the blob, the difference is not below its size. */
+	/* One unsigned comparison checks both bounds of the blob. */
 	return memory && part.n >= BLOB_COPY_BYTES &&
 	       (uintptr_t)part.p - (uintptr_t)memory->data < memory->size_bytes;
 }

@@ -31,8 +31,8 @@ static bool is_named(int fd, name_of *name, const nng_sockaddr *want)
 	return false;
 }
 
-/* Both addresses together belong to one socket of a host. Both are compared, because the other end
- * may be in this process too, and has them the other way round. */
+/* The local and the remote address together identify a socket. Both must be compared, because the
+ * other end may be in this process too, with the two addresses swapped. */
 int socket_of(nng_stream *stream)
 {
 	nng_sockaddr local, remote;
@@ -54,8 +54,8 @@ int socket_of(nng_stream *stream)
 	/* NNG keeps it open as long as the stream lives, so it is still the same socket. */
 	int fd = found < 0 ? -1 : fcntl(found, F_DUPFD_CLOEXEC, 0);
 #ifdef __SANITIZE_THREAD__
-	/* It takes what is sent to happen before what is received, but only for descriptors that it
-	 * has seen, and it does not see fcntl's. */
+	/* ThreadSanitizer knows that a send happens before its receive only for descriptors that it
+	 * tracks. It misses those from fcntl(), but not from dup3(). */
 	if (fd >= 0)
 		dup3(found, fd, O_CLOEXEC);
 #endif

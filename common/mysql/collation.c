@@ -13,7 +13,7 @@ bool my_name_eq(struct slice a, struct slice b)
 {
 	if (a.n != b.n || a.n == 0)
 		return a.n == b.n;
-	/* Names in a table differ at their end more than at their beginning. */
+	/* Compare the last byte first, since the names in a table often share a prefix. */
 	if ((a.p[a.n - 1] ^ b.p[a.n - 1]) & ~0x20)
 		return false;
 	return strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
@@ -104,7 +104,7 @@ static const struct my_collation *padded(const struct my_collation *c)
 	return collation_of(c->id - (c->family == FAMILY_1400 ? 4 : 1024));
 }
 
-/* All encodings of Unicode share them. */
+/* Unicode character sets share their weights, which are named without the character set. */
 static enum weights tailored_weights(const struct my_collation *c)
 {
 	return weights_tailored(padded(c)->name +

@@ -70,8 +70,7 @@ uint16_t collation_tailor(uint16_t id);
 bool collation_is_new(uint16_t id);
 /* The collation's weights, or the nearest ones; WEIGHTS_NONE for an unknown id. */
 enum weights collation_weights(uint16_t id);
-/* NULL if they are its own even without COLLATION_TAILORED. Otherwise the name of the substitute.
- */
+/* The name of the collation whose weights are used without COLLATION_TAILORED; NULL: its own. */
 const char *collation_substitute(const struct my_collation *c);
 /* The collation itself, or the nearest one if only MariaDB has it. */
 const struct my_collation *collation_for_mysql(const struct my_collation *c);

@@ -245,7 +245,7 @@ static size_t skip_digits(struct slice text, size_t at)
 	return at;
 }
 
-/* For digits that are sure to fit, with a point at most. */
+/* Converts `digits` digits, which must fit, to limbs. Skips a decimal point. */
 static void fill_limbs(struct slice text, size_t digits, uint32_t *limbs)
 {
 	uint32_t limb = 0, left = (uint32_t)((digits + LIMB_DIGITS - 1) % LIMB_DIGITS) + 1;
@@ -263,7 +263,7 @@ static void fill_limbs(struct slice text, size_t digits, uint32_t *limbs)
 	}
 }
 
-/* "e-5" at `at`, if a number stands there. */
+/* Adds an exponent such as "e-5" to *exponent. Returns its end, or `at` if there is none. */
 static size_t take_exponent(struct slice text, size_t at, int *exponent)
 {
 	size_t begin = at;
@@ -558,7 +558,7 @@ size_t decimal_key(const struct decimal *a, unsigned whole, unsigned scale, char
 		d = less;
 	size_t n = decimal_text(&d, text), digits = n - d.negative - (d.scale ? d.scale + 1 : 0);
 	whole = whole < 1 ? 1 : whole > DECIMAL_DIGITS_MAX ? DECIMAL_DIGITS_MAX : whole;
-	if (digits > whole) { /* beyond all others */
+	if (digits > whole) { /* too large: a key below or above all valid ones */
 		memcpy(ret_text, d.negative ? "," : ":", 2);
 		return 1;
 	}

@@ -31,8 +31,8 @@ size_t decimal_read(struct slice text, struct decimal *ret);
 size_t decimal_read_capped(struct slice text, struct decimal *ret, bool *ret_capped);
 /* The largest value of a DECIMAL(digits, scale). */
 struct decimal decimal_largest(unsigned digits, unsigned scale);
-/* The decimal that `v` was before it became binary: 0.1 is 0.1. false: none with up to 15 digits
- * is. */
+/* The shortest decimal that converts to exactly `v`, such as 0.1. false: it would need more than 15
+ * digits. */
 bool decimal_of_double(double v, struct decimal *ret);
 /* The other way round. false: decimal_of_double would not give this number again. */
 bool decimal_as_double(const struct decimal *a, double *ret);
@@ -55,7 +55,7 @@ bool decimal_rescale(const struct decimal *a, int scale, enum decimal_rounding h
 int decimal_compare(const struct decimal *a, const struct decimal *b); /* -1, 0, 1 */
 bool decimal_is_zero(const struct decimal *a);
 
-/* Cut to the nearest if too large: *ret_cut tells. */
+/* A value out of range is clamped, and *ret_cut is set. */
 int64_t decimal_int(const struct decimal *a, bool *ret_cut);
 uint64_t decimal_unsigned(const struct decimal *a, bool *ret_cut);
 double decimal_double(const struct decimal *a);

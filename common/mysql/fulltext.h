@@ -42,8 +42,9 @@ bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, en
 bool fulltext_has_near(const struct fulltext_row *row, struct slice phrase, int64_t distance,
 		       enum weights weights);
 
-/* For an index, whose words all have the same weights. A word matches those with its hash, and a
- * prefix at most those with its start: all of them if that is complete. */
+/* A key for searching an index, whose words all use the same weights. A word matches the entries
+ * with its hash. A prefix can match only entries that begin with digest.start, and matches all of
+ * them if digest.complete. */
 struct fulltext_key {
 	struct weights_digest digest;
 	bool prefix;

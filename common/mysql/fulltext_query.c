@@ -49,8 +49,9 @@ static void mention(struct fulltext_query *q, struct fulltext_term *t, struct sl
 	t->to++;
 }
 
-/* In +example.org, the sign applies to both words. InnoDB also looks for an ignored word, which a
- * row may have with accents, unless that follows another one in such a compound. */
+/* In +example.org, the sign applies to both words, except in MyISAM. InnoDB also searches for an
+ * ignored word, since a row may have it with accents: in boolean mode only for the first word of
+ * such a compound, in natural mode only for words of more than two bytes. */
 static void read_words(struct fulltext_query *q, char sign, struct slice text, bool star)
 {
 	struct slice word;

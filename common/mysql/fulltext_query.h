@@ -17,8 +17,9 @@
 #define FULLTEXT_DEPTH_MAX 32
 #define FULLTEXT_KEYS_MAX 64
 
-/* As SQL functions are given it. The number of the weights may follow (FEATURE_APPLICATIONS).
- * Otherwise they are WEIGHTS_GENERAL, or after a capital letter WEIGHTS_CODE_POINTS. */
+/* The mode argument of the SQL functions: this letter, optionally followed by an enum weights
+ * (FEATURE_APPLICATIONS). The default is WEIGHTS_GENERAL, or WEIGHTS_CODE_POINTS if the letter is
+ * in upper case. */
 enum fulltext_mode { FULLTEXT_NATURAL = 'n', FULLTEXT_BOOLEAN = 'b', FULLTEXT_MYISAM = 'm' };
 
 /* A word, a phrase, or a group, whose members follow it. */
@@ -34,7 +35,7 @@ struct fulltext_term {
 /* Figures of a whole table. */
 struct fulltext_totals {
 	uint64_t rows;
-	uint64_t words[]; /* for each of the query's, the sum of fulltext_count.words */
+	uint64_t words[]; /* for each word of the query, the sum of fulltext_count.words */
 };
 
 struct fulltext_query {
@@ -45,7 +46,8 @@ struct fulltext_query {
 	struct fulltext_totals *totals; /* zeros, for the caller to fill */
 	struct fulltext_word *words;	/* all different */
 	uint16_t *mentions;		/* indexes of `words` */
-	uint16_t *matched; /* as many, and a flag for each word: scratch space for the relevance */
+	/* Scratch space for the relevance: one entry per mention, and one flag per word. */
+	uint16_t *matched;
 	bool *counted;
 	struct fulltext_term terms[]; /* the first is the whole search */
 };

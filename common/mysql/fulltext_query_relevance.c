@@ -107,8 +107,8 @@ static struct verdict judge(struct scoring *s, const struct fulltext_term *t)
 	return v;
 }
 
-/* InnoDB counts a word's rows again each time that the search mentions it. A word of all rows keeps
- * a tiny weight, because 0 would mean no match. */
+/* Inverse document frequency. InnoDB counts a word's rows again each time that the search mentions
+ * it. A word that is in all rows keeps a tiny weight, because 0 would mean no match. */
 static double rarity(const struct fulltext_query *q, const struct fulltext_totals *totals,
 		     uint16_t word)
 {

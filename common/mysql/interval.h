@@ -10,8 +10,8 @@ struct interval {
 	bool fraction;
 };
 
-/* "1", "-1:30", "1 10:30:00.5" of a unit such as DAY or HOUR_MINUTE; what the text leaves out is
- * missing at its start. false: no such unit, or too long. */
+/* Parses "1", "-1:30" or "1 10:30:00.5" for a unit such as DAY or HOUR_MINUTE. If there are too few
+ * numbers, the leading fields are 0. false: no such unit, or too long. */
 bool interval_read(struct slice text, const char *unit, struct interval *ret);
 /* The reverse for a positive interval of that unit, without a fraction: "2" or "1 2:30". */
 #define INTERVAL_TEXT_MAX 48

@@ -24,7 +24,7 @@ bool json_number_is_integer(struct slice text)
 	       (text.n < 19 || (number_of_text(text) <= 0x1p64 && number_of_text(text) >= -0x1p63));
 }
 
-/* `quotes`: 1 if the text has them, as the result then does. */
+/* Normalizes a string's escapes. `quotes`: 1 if the text and the result are quoted, else 0. */
 static struct slice escape_again(struct json_tree *t, struct slice text, size_t quotes)
 {
 	struct buf quoted, plain;

@@ -213,7 +213,8 @@ struct json_node *json_join(struct json_tree *t, struct json_node *a, struct jso
 			json_node_append(a, m);
 			continue;
 		}
-		/* It leaves its place first, since an array around it needs its links. */
+		/* Swap in a placeholder first, since wrapping `old` in an array changes its
+		 * links. */
 		struct json_node *place = json_tree_node(t, JSON_NODE_NULL, slice_of("", 0));
 		if (!place)
 			return NULL;

@@ -28,8 +28,8 @@ struct json_path {
 
 bool json_path_read(struct slice text, struct json_path *ret);
 
-/* Calls found(ctx) for each node that the path leads to, until it returns false. What is no array
- * is seen as one with itself in it. */
+/* Calls found(ctx) for each node that the path leads to, until it returns false. An index step
+ * treats a value that is not an array as an array of one element. */
 void json_path_find(const struct json_path *p, struct json_node *root,
 		    bool (*found)(void *ctx, struct json_node *node), void *ctx);
 /* The first one, or NULL, by the first `steps` steps. */

@@ -303,7 +303,7 @@ void letters_fold_plain(enum letters_order order, struct slice text, struct buf 
 	}
 }
 
-/* Takes the next weight. At the end of the text that is a space's with `pads`, and otherwise 0. */
+/* Takes the next weight. At the end of the text, returns that of a space if `pads`, else 0. */
 static uint32_t next_weight(enum letters_order order, bool pads, struct slice *text,
 			    uint32_t *second)
 {
@@ -315,7 +315,7 @@ static uint32_t next_weight(enum letters_order order, bool pads, struct slice *t
 		c = n ? weight(order, c, second) : 0x110000u + *text->p;
 		n = n ? n : 1;
 		*text = slice_of(text->p + n, text->n - n);
-		if (order != LETTERS_UNICODE) /* there all characters count, also NUL */
+		if (order != LETTERS_UNICODE) /* only LETTERS_UNICODE skips weights of 0 */
 			return c;
 	}
 	return c || !pads ? c : weight(order, ' ', second);

@@ -21,12 +21,12 @@ bool letters_alike(struct slice a, struct slice b);
 /* The character that stands for all that are equal to it: E for é. In LETTERS_GENERAL. */
 uint32_t letters_fold(uint32_t c);
 void letters_fold_all(struct slice text, struct buf *b);
-/* Writes ASCII instead of all characters that are equal to one: "CAFE" for "café". Others stay. */
+/* Replaces characters by their ASCII equivalents, if they have any: "CAFE" for "café". */
 void letters_fold_plain(enum letters_order order, struct slice text, struct buf *b);
 /* Returns less than 0, 0 or more. */
 int letters_compare(struct slice a, struct slice b); /* in LETTERS_GENERAL */
 int letters_compare_by(enum letters_order order, struct slice a, struct slice b);
-/* A text, or a place before or behind all texts that begin with it. */
+/* A string, or a range bound that sorts before or after all strings with this prefix. */
 struct letters_place {
 	struct slice text;
 	enum { LETTERS_BEFORE = -1, LETTERS_AT, LETTERS_BEHIND } side;

@@ -122,7 +122,7 @@ bool marks_is_format_2_rule(struct slice sql)
 					    token_follows(sql, at, "1 OR my_setting ("));
 }
 
-/* The second form is ON UPDATE CURRENT_TIMESTAMP in a table that is not of format 2. */
+/* The second pattern is the trigger for ON UPDATE CURRENT_TIMESTAMP in tables not of format 2. */
 bool marks_is_rule(struct slice sql)
 {
 	size_t at = 0;

@@ -10,7 +10,7 @@
 static int64_t days_of(int year, int month, int day)
 {
 	if (year == 0 && month <= 2)
-		return (month - 1) * 31 + day; /* which is no leap year here */
+		return (month - 1) * 31 + day; /* year 0 is not a leap year here */
 	return gregorian_days(year, month, day) + MOMENT_EPOCH_DAYS;
 }
 

@@ -1,5 +1,5 @@
-/* Numbers and texts, converted as MySQL does it: a text is worth the number that it begins with.
- * Pure; the locale does not matter. */
+/* Converts between numbers and strings as MySQL does: a string's value is its leading number. Pure;
+ * the locale does not matter. */
 #ifndef DROVER_COMMON_MYSQL_NUMBER_H
 #define DROVER_COMMON_MYSQL_NUMBER_H
 
@@ -9,17 +9,17 @@
 size_t number_length(struct slice text);
 /* "12abc" is 12, "abc" 0, "1e400" the largest number. */
 double number_of_text(struct slice text);
-/* Is there such a double? */
+/* Whether the string's leading number is within the range of a double. */
 bool number_is_finite(struct slice text);
-/* Only digits count: "12.7" is 12, "1e3" 1. Too large ones become the nearest, seen as unsigned
- * when there is no minus. */
+/* Only digits count: "12.7" is 12, "1e3" 1. Values out of range are clamped: negative ones to
+ * INT64_MIN, others to UINT64_MAX, which is returned cast to int64_t. */
 int64_t number_read_int(struct slice text);
 
 #define NUMBER_TEXT_MAX 40 /* the longest has 14 zeros and 17 digits after its point */
 /* The shortest text that reads back as the same number: 1, 0.1, 1e15. Returns its length. */
 size_t number_text(double v, char *ret_text);
 
-/* To the nearest whole number, halves away from zero; too large ones become the nearest. */
+/* Rounds to an integer, halves away from zero. Values out of range are clamped. */
 int64_t number_round(double v);
 
 /* Writes a whole number in a base from 2 to 36 (0-9A-Z). Returns the length. */

@@ -230,7 +230,7 @@ static void put_with(const struct pattern *p, struct slice text, struct slice wi
 	}
 }
 
-/* Where the search goes on: behind the match, or behind an empty one at the next character. */
+/* Where to search next: at the end of the match, or one character further if it is empty. */
 static size_t behind(struct slice text, size_t begin, size_t end)
 {
 	if (end > begin)

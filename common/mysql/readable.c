@@ -3,7 +3,7 @@
 #include "common/mysql/number.h"
 #include "common/mysql/type.h"
 
-/* my_type_keyed and my_type_spills */
+/* Parses a DECIMAL that is stored as text: see my_type_keyed() and my_type_spills(). */
 static bool read_decimal(struct slice declared, struct slice text, struct decimal *ret)
 {
 	size_t n = slice_begins_nocase(declared, "DECIMAL") ? decimal_read_key(text, ret) : 0;

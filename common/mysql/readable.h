@@ -1,5 +1,6 @@
-/* Numbers of MySQL's columns that SQLite's have no room for, as clients of other protocols read
- * them: 18446744073709551615, not its eight bytes, and -2.50, not the text that sorts. Pure. */
+/* Decodes MySQL numbers that do not fit SQLite's numeric types, for clients of other protocols:
+ * they get 18446744073709551615 instead of an 8-byte blob, and -2.50 instead of its sort key.
+ * Pure. */
 #ifndef DROVER_COMMON_MYSQL_READABLE_H
 #define DROVER_COMMON_MYSQL_READABLE_H
 

@@ -9,7 +9,7 @@ static const char *const pairs[][2] = {{"т", "Т"}, {"н", "Н"}, {"р", "Р"},
 static const char ascii[] = "mpbv";
 
 #define PAIRS_N (sizeof pairs / sizeof pairs[0])
-#define FIRST_COUNT 64 /* what one of the first pair adds; of the next one 8 times as much */
+#define FIRST_COUNT 64 /* hash weight of pairs[0]; each further letter weighs 8 times more */
 
 void spelling_put_is_other(const char *x, struct buf *sql)
 {

@@ -1,6 +1,6 @@
-/* The small indexes of texts that SQLite's NOCASE does not take for equal to all that their
- * collation does (agent/planner/query/spelling.h): what stands in their definitions, and so in the
- * searches that they serve. It is made of SQLite's own functions. Pure. */
+/* SQL expressions for the partial indexes of strings that SQLite's NOCASE cannot compare as their
+ * collation does (agent/planner/query/spelling.h). The index definitions and the searches share
+ * these expressions, which use only SQLite's built-in functions. Pure. */
 #ifndef DROVER_COMMON_MYSQL_SPELLING_H
 #define DROVER_COMMON_MYSQL_SPELLING_H
 

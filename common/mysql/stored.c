@@ -113,7 +113,7 @@ static struct stored_fault as_warning(struct stored_fault fault)
 	return fault;
 }
 
-/* As MySQL shows the first bytes of what may be no text: \xFF. */
+/* Prints a few bytes from `from` on for an error message as MySQL does: non-ASCII ones as \xFF. */
 static size_t escape(struct slice s, size_t from, char *to)
 {
 	size_t n = 0;

@@ -36,8 +36,8 @@ bool stored_is_zero(const struct my_type *type, struct value in, bool number);
 /* Is it an error even with IGNORE, because no value can replace the one that does not fit? */
 bool stored_is_fatal(const struct my_type *type, struct stored_fault fault);
 
-/* The same for a value from another protocol, which may already be in its stored form. A time in
- * UTC may end with Z. */
+/* Like stored_value(), for a value from another protocol, which may already be in its stored form.
+ * A time in UTC may end with Z. */
 struct value stored_again(const struct my_type *type, struct value in, struct buf *room,
 			  struct stored_fault *ret_fault);
 

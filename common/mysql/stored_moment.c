@@ -140,7 +140,7 @@ static struct value shown(const struct moment *m, struct buf *room)
 	return value_text(buf_slice(room));
 }
 
-/* Already as the column keeps it? Most dates of programs are. */
+/* Whether the string already has the stored format, as most dates from applications do. */
 static bool is_canonical(const struct my_type *t, struct slice s)
 {
 	static const char form[] = "0000-00-00 00:00:00";

@@ -120,7 +120,7 @@ static struct value whole(const struct my_type *t, struct value in, bool number,
 	return whole_value(w, room);
 }
 
-/* A whole number below 1000 stands for a year of two digits, but 0 for itself, and '0' for 2000. */
+/* A number below 100 is a two-digit year. The number 0 stays 0, but the string '0' is 2000. */
 static struct value year(struct value in, bool number, bool legacy, struct stored_fault *f)
 {
 	bool text = in.type == VALUE_TEXT && !number;
@@ -209,7 +209,7 @@ static bool rounds(const struct my_type *t, struct value v, const struct decimal
 		decimal_compare(&back, d) != 0);
 }
 
-/* Is the real this decimal, when it is written with 15 digits? */
+/* Whether `v` converts back to exactly `d`, with at most 15 digits. */
 static bool has_few_digits(double v, const struct decimal *d)
 {
 	struct decimal back;

@@ -19,7 +19,8 @@ bool temporary_is_lock(struct slice name)
 
 bool temporary_is_defined(struct slice sql)
 {
-	/* The planner writes them so, and an ordinary table's name in their place. */
+	/* Prefixes of other such statements, exactly as the planner writes them. For an ordinary
+	 * table, its name stands in place of TEMPORARY_PREFIX. */
 	static const char *const others[] = {
 		"UPDATE sqlite_schema SET sql = 'CREATE TABLE `" TEMPORARY_PREFIX,
 		"DELETE FROM sqlite_sequence WHERE name = '" TEMPORARY_PREFIX,

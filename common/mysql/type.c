@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Width, characters, bits or bytes without a length of its own. */
+/* For each base type: its name, and its default length (width, characters, bits or bytes). */
 static const struct {
 	const char *name;
 	uint32_t length, unsigned_length;
@@ -142,7 +142,7 @@ static uint32_t most(uint32_t a, uint32_t b)
 	return a > b ? a : b;
 }
 
-/* Characters that a value shows, for texts made of any values. */
+/* The length that a value of this type needs when it is converted to a string. */
 static uint32_t width(struct my_type t)
 {
 	uint32_t longest = 0;
@@ -228,7 +228,7 @@ static struct my_type common_moment(struct my_type a, struct my_type b)
 	return r;
 }
 
-/* Texts, and what has only its text in common. */
+/* The common type of two strings, or of types that can only be combined as strings. */
 static struct my_type common_text(struct my_type a, struct my_type b)
 {
 	static const uint8_t binary[] = {

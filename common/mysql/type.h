@@ -85,8 +85,8 @@ static inline bool my_type_number(struct my_type t)
 	return t.base >= MY_TINYINT && t.base <= MY_DOUBLE;
 }
 /* A DECIMAL that is stored as decimal_key writes it, since SQLite's numbers would lose digits.
- * Those of up to 20 digits, 8 of them behind the point, are prices: numbers serve everyone better.
- */
+ * Types of up to 20 digits, at most 8 of them after the point, usually hold prices and are more
+ * useful as SQLite numbers. */
 static inline bool my_type_keyed(struct my_type t)
 {
 	return t.base == MY_DECIMAL && t.length > 15 && (t.length > 20 || t.scale > 8);
@@ -102,7 +102,8 @@ static inline bool my_type_spills(struct my_type t)
 
 /* SQLite can misread the last bit of a literal with more decimals than this. */
 #define MY_EXACT_SCALE 4
-/* Is it a DECIMAL of that many, which has at most 15 digits or is legacy? */
+/* Is it a DECIMAL with a scale above MY_EXACT_SCALE that is always stored as a SQLite number,
+ * because it has at most 15 digits or is legacy? */
 static inline bool my_type_may_be_misread(struct my_type t)
 {
 	return t.base == MY_DECIMAL && t.scale > MY_EXACT_SCALE && !my_type_keyed(t) &&
@@ -135,7 +136,7 @@ void my_text_print(struct slice text, struct buf *b);
 /* `name` */
 void my_name_print(struct slice name, struct buf *b);
 
-/* What a value is that may be either, in UNION, IF, CASE. */
+/* The result type of a UNION, IF or CASE whose branches have these two types. */
 struct my_type my_type_common(struct my_type a, struct my_type b);
 
 /* WEIGHTS_NONE for legacy strings and for other types. */

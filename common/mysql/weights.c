@@ -336,7 +336,7 @@ uint64_t weights_prefix(enum weights w, struct slice text)
 
 	for (int shift = 48; shift >= 0; shift -= 16) {
 		uint64_t weight = next(&s);
-		/* Large weights look alike here, so the ones after them must not decide. */
+		/* Clamped weights compare as equal, so later weights must not affect the order. */
 		if (weight >= UINT16_MAX)
 			return prefix | (uint64_t)UINT16_MAX << shift;
 		prefix |= (weight == END ? padding(w, s.level) : weight) << shift;

@@ -99,7 +99,7 @@ static int collect_rows(struct change_walk *p, struct change_line *l, struct err
 	if (!ARRAY_RESERVE(p->rows, p->rows_max, 2 * n + 1))
 		return err_set(e, ERR_NOMEM, "no memory to read the log");
 	record_whole_rows(r, l->values, l->values_n, p->rows, p->rows + n);
-	/* The record's key finds the row, but may have 1.0 for 1, or the reverse. */
+	/* Take the key from the whole row: the record's key may have 1.0 for 1, or the reverse. */
 	for (size_t i = 0; i < l->values_n && p->values[i].key; i++)
 		p->values[i].value = p->rows[p->values[i].column];
 	l->before = r->kind == RECORD_INSERT ? NULL : p->rows;
@@ -174,7 +174,8 @@ static int print_record(struct change_walk *p, struct change_line *l, const stru
 		l->user = r->user;
 		l->tx++;
 	}
-	l->n += op || r->kind == RECORD_ORIGIN; /* which is a TEXT for earlier releases */
+	/* An ORIGIN counts too, since earlier releases get it as a TEXT and must number alike. */
+	l->n += op || r->kind == RECORD_ORIGIN;
 	if (!op)
 		return 0;
 	if (!is_wanted(p, r))

@@ -157,7 +157,7 @@ struct slice change_dropped_namespace(const struct change_line *l)
 
 static bool word_matches(const char *word, const struct change_line *l, const struct logged_sql *c)
 {
-	/* The log has a MySQL client's statement in other words. */
+	/* The log has the SQLite translation of a statement, so also match MySQL's keywords. */
 	static const struct {
 		enum logged_verb verb;
 		const char *words;
@@ -196,7 +196,7 @@ bool change_match(const struct change_terms *t, const struct change_line *l)
 {
 	struct logged_sql statement, *c = NULL;
 
-	/* AUTOINCREMENT counters would take the place of every other change. */
+	/* Skip AUTOINCREMENT counters unless requested: they would be every second result. */
 	if (!l->namespace ||
 	    (t->op[0] ? strcasecmp(t->op, l->op) != 0 : strcmp(l->op, "sequence") == 0) ||
 	    (t->user[0] && !change_name_matches(l->user, t->user)))

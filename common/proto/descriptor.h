@@ -25,13 +25,13 @@ enum sql_trait {
 	TRAIT_TIMED = 2,	/* it reads the clock */
 	TRAIT_SKIPS_LOCKED = 4, /* SKIP LOCKED */
 	TRAIT_UNFILTERED = 8,	/* it uses all rows of its only table */
-	/* In a schema change (agent/store/run/define.h): an INSERT … SELECT makes each new row from
-	 * one old row and keeps its rowid; no row lacks a column whose default a new text changes.
-	 */
+	/* In a schema change (agent/store/run/define.h). BY_ROW: an INSERT … SELECT makes each new
+	 * row from one old row and keeps its rowid. SAME_DEFAULTS: no stored row lacks a column
+	 * whose default the new definition changes. */
 	TRAIT_BY_ROW = 16,
 	TRAIT_SAME_DEFAULTS = 32,
-	/* ANALYZE only takes samples (agent/store/run/statistics.h): of its table; or, as one step
-	 * of a sweep, of those that have changed. */
+	/* ANALYZE only takes samples (agent/store/run/statistics.h). SAMPLES: of its table. SWEEPS:
+	 * of the tables that have changed, as one step of a sweep. */
 	TRAIT_SAMPLES = 64,
 	TRAIT_SWEEPS = 128,
 	/* An INSERT that takes about as long as applying its rows would. Offloading it

@@ -171,7 +171,7 @@ static void put_attr(struct buf *b, const struct fs_attr *a)
 	wire_varint(b, a->size);
 	wire_varint(b, a->stored);
 	wire_svarint(b, a->atime_ns);
-	/* They mostly equal each other. */
+	/* Send differences, since the three times are usually equal. */
 	wire_svarint(b, (int64_t)((uint64_t)a->mtime_ns - (uint64_t)a->atime_ns));
 	wire_svarint(b, (int64_t)((uint64_t)a->ctime_ns - (uint64_t)a->mtime_ns));
 	wire_varint(b, a->generation);

@@ -82,8 +82,8 @@ enum fs_verb {
 	FS_FRAGMENTS,
 
 	/* Writes. Each sets the times that POSIX says; `attr` in the reply is the changed file's.
-	 * Of FS_MAKE, FS_LINK and FS_REMOVE, `number` is the directory's generation, which they
-	 * have raised by one: who has caused all of them knows what is in the directory. */
+	 * For FS_MAKE, FS_LINK and FS_REMOVE, `number` is the directory's generation, which they
+	 * have raised by one: a client that has caused every increment knows its entries. */
 	FS_FORMAT =
 		64, /* makes the tables and the root in an empty namespace: mode, uid, gid; `length`
 		       copies of each chunk; `number`: hours that removed chunks are kept. EEXIST */

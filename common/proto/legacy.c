@@ -132,7 +132,7 @@ const char *legacy_error_print(const struct err *e, char ret_text[LEGACY_ERROR_B
 		snprintf(ret_text, LEGACY_ERROR_BYTES_MAX, "%s" BLOCKED_BY "%s", e->text, id);
 	else if (!w->code || d->number || read.detail.reason == d->reason)
 		condition_print(e, ret_text);
-	else if (w->after && !w->after[0]) /* they take the rest of the message for the object */
+	else if (w->after && !w->after[0]) /* old readers take the rest as the object's name */
 		snprintf(ret_text, LEGACY_ERROR_BYTES_MAX, "%s%s", w->before, d->object);
 	else
 		snprintf(ret_text, LEGACY_ERROR_BYTES_MAX, "%s%s%s: %s", w->before,
@@ -163,11 +163,13 @@ void legacy_statement_print(const struct sql_statement *s, struct buf *text)
 	}
 	buf_append(text, s->text.p + at, s->text.n - at);
 	buf_put_text(text, d->traits & TRAIT_SAME_DEFAULTS ? SAME_DEFAULTS : "");
-	if (d->notes.p != s->text.p) /* as after legacy_statement_read() */
+	/* After legacy_statement_read(), the notes are the text itself and already appended. */
+	if (d->notes.p != s->text.p)
 		buf_append(text, d->notes.p, d->notes.n);
 }
 
-/* Of INSERT … VALUES, and of their planner's INSERT … WITH ` rows`(…) AS (VALUES …) SELECT. */
+/* Counts the rows of INSERT … VALUES, and of the INSERT … WITH ` rows`(…) AS (VALUES …) SELECT that
+ * the planner of old releases writes. */
 static uint32_t count_rows(struct slice sql)
 {
 	size_t at = 0;
@@ -187,7 +189,7 @@ void legacy_statement_read(struct sql_statement *s, uint32_t flags, struct buf *
 	struct buf hints;
 
 	d->kind = slice_begins(s->text, EACH_ROW) ? SQL_KIND_EACH_ROW : SQL_KIND_SQLITE;
-	d->notes = s->text; /* they are read from its end */
+	d->notes = s->text; /* the notes are comments at the end of the text */
 	d->rows_n = flags & SQL_COUNT_CHANGED ? count_rows(s->text) : 0;
 	if (flags & SQL_DEFINE && slice_ends(s->text, SAME_DEFAULTS)) {
 		d->traits = TRAIT_SAME_DEFAULTS;

@@ -61,7 +61,7 @@ bool liveness_coincides(uint64_t a_us, uint64_t a_absent_ms, uint64_t b_us, uint
 {
 	uint64_t apart_us = a_us > b_us ? a_us - b_us : b_us - a_us;
 
-	/* A node that was paused reports late, but its period includes the other event. */
+	/* A paused node reports late, but the absence that it reports spans the other event. */
 	return apart_us <= COINCIDE_US ||
 	       apart_us <= (a_us > b_us ? a_absent_ms : b_absent_ms) * 1000;
 }

@@ -74,7 +74,7 @@ void queue_frame_put_seal(struct buf *b, uint64_t file_size, uint64_t synced)
 	struct buf body;
 
 	buf_init(&body, 1024);
-	wire_u8(&body, 0); /* no transaction is that short */
+	wire_u8(&body, 0); /* a transaction's length is never 0, so this marks a seal */
 	wire_u64(&body, synced);
 	queue_frame_put(b, file_size - QUEUE_SEAL_BYTES, buf_slice(&body));
 	b->failed |= !buf_ok(&body);

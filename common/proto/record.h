@@ -102,8 +102,8 @@ enum record_kind {
 #define RECORD_MARK_OPTIONS (1ull << 63)
 
 enum record_answer { RECORD_ANSWER_NONE = 0, RECORD_ANSWER_RESULTS = 1, RECORD_ANSWER_SUMS = 2 };
-/* As the changes of SUMS: it was written offline and not applied. The rowid is its conflict's id.
- */
+/* A value of `changes` in a RECORD_ANSWER_SUMS: the transaction was written offline and not
+ * applied. `last_rowid` is then its conflict's id. */
 #define RECORD_CONFLICTED (-1)
 
 /* Reading. */

@@ -85,7 +85,7 @@ enum relay_replay {
 };
 
 enum relay_flag {
-	/* With DONE, the last also with FILE. */
+	/* These three are sent with DONE; RELAY_PINNED also with FILE. */
 	RELAY_LOGGED_IN = 1,
 	RELAY_IN_TRANSACTION = 2,
 	RELAY_PINNED = 4, /* it has something that no item describes, and cannot be resumed */

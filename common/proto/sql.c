@@ -116,7 +116,7 @@ void sql_request_put(struct buf *b, const struct sql_statement *s, struct slice 
 		wire_varint(b, d->rows_n);
 		wire_bytes(b, d->notes);
 		wire_bytes(b, d->origin);
-		/* These depend on the text's positions, names and parameters. */
+		/* Hints and access refer to the original text, so drop them if it is replaced. */
 		wire_bytes(b, same ? d->hints : slice_str(""));
 		wire_bytes(b, same ? d->access : slice_str(""));
 	}

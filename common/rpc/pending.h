@@ -11,7 +11,7 @@ struct rpc_pending {
 	uint64_t due_us;
 	uint64_t working_us; /* latest deadline while the other end is working on it */
 	uint64_t part_us;    /* length of each extension */
-	bool asked;	     /* the other end was asked whether it is */
+	bool asked;	     /* an RPC_CALL_HOW about it is unanswered */
 	rpc_done *done;
 	void *ctx;
 	struct rpc_pending *next; /* in its bucket, or in a list of the owner's */

@@ -196,7 +196,8 @@ static void ping(struct rpc_session *s)
 		link_fail(s->link, ERR_TIMEOUT, "it does not answer pings");
 	} else {
 		struct rpc_head head = rpc_reply_head(RPC_PING, 0);
-		/* If the queue is full, the client answers the frames in it instead. */
+		/* If the queue is full, the ping is dropped: the client treats a partly received
+		 * frame as a ping too. */
 		link_send(s->link, RPC_FRAME_REPLY, &(struct slice){head.data, head.n}, 1);
 	}
 }
@@ -495,7 +496,7 @@ static void end_call(struct rpc_call *c)
 
 void rpc_reply(struct rpc_call *c, int status, struct slice body)
 {
-	/* The body may be the request's. */
+	/* Free the call only after replying, since `body` may point into the request. */
 	remove_open(c->session, c);
 	answer_with(c->session->link, c->id, status, &body, 1, c->memory);
 	end_call(c);

@@ -67,7 +67,7 @@ static const struct {
 	{"subsec", 42}, {"ceiling", 46}, {"floor", 46}, {"end of", 54}, {"weekday -", 54},
 };
 
-/* FTS5 takes any beginning of an option's name for the first that fits, in this order. */
+/* FTS5 accepts any prefix of an option's name, and uses the first match in this order. */
 static const struct {
 	const char *name;
 	uint8_t since;

@@ -58,7 +58,8 @@ static int check_function(void *ctx, const struct sqlite_need *need, struct err 
 	return need->lack == SQLITE_LACK_FUNCTION ? sqlite_need_check_own(ctx, need, e) : 0;
 }
 
-/* The rest may name unknown functions, as it could when this library created it. */
+/* Checks only what a write needs: virtual tables, and the functions in indexes and generated
+ * columns. Other parts may name unknown functions, as this library's own CREATE would allow. */
 static int scan_written(struct slice sql, sqlite_need_found *found, void *ctx, struct err *e)
 {
 	struct slice part;
@@ -66,7 +67,7 @@ static int scan_written(struct slice sql, sqlite_need_found *found, void *ctx, s
 
 	if (slice_begins(sql, "CREATE VIRTUAL"))
 		return dialect_scan(sql, found, ctx, e);
-	/* Each part begins at its parenthesis, after which a name is a function's. */
+	/* Include each part's opening parenthesis, so that a leading name( is seen as a call. */
 	for (size_t at = 0; !code && dialect_next_evaluated(sql, &at, &part);)
 		code = dialect_scan(slice_of(part.p - 1, part.n + 1), check_function, ctx, e);
 	return code;

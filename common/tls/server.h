@@ -1,6 +1,6 @@
 /* A certificate with its key, ready for the server's side of TLS with MySQL clients.
  *
- * It is counted, so that open connections keep theirs when the files are read again.
+ * It is reference counted, so that open connections keep theirs when the files are read again.
  *
  * Threads: any, but only one may do handshakes with it.
  */

@@ -315,7 +315,7 @@ static enum word name(struct my_lexer *s)
 	return word_of(begin, (size_t)(s->p - begin));
 }
 
-/* Directly behind a name a dot belongs to the name: a.1b is no .1 */
+/* A dot directly after a name is a qualifier's: a.1b does not contain the number .1 */
 static bool begins_fraction(const struct my_lexer *s)
 {
 	return ahead(s, 0) == '.' && is(ahead(s, 1), DIGIT) &&

@@ -19,8 +19,8 @@
 #define PARSE_DEPTH_MAX 200
 #define LEXER_VERSION UINT32_MAX /* stands for the version that the server announces (lexer.h) */
 
-/* Open the comments in a dump of drover for what only MariaDB and drover read, and before it, for
- * what MySQL reads instead. */
+/* These open executable comments in drover's dumps. Only MariaDB and drover read a LEXER_NOT_MYSQL
+ * comment. A LEXER_ONLY_MYSQL comment directly before it has what MySQL reads instead. */
 #define LEXER_NOT_MYSQL "/*M!100005 "
 #define LEXER_ONLY_MYSQL "/*!80005 "
 

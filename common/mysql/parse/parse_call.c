@@ -347,7 +347,7 @@ static struct ast *over(struct parser *p, struct ast *call)
 	return parse_end(p, &b);
 }
 
-/* Behind other calls, WITHIN is an alias. */
+/* Only these functions take WITHIN GROUP. After other calls, WITHIN is an alias. */
 static bool is_percentile(struct slice name)
 {
 	return my_name_eq(name, slice_str("PERCENTILE_CONT")) ||

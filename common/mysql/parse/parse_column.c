@@ -362,7 +362,8 @@ static struct ast *generated(struct parser *p)
 static struct ast *with_operand(struct parser *p, struct builder *b)
 {
 	parse_take(p);
-	p->leaves_collate = true; /* DEFAULT 'a' COLLATE utf8mb4_bin: it is the column's */
+	/* In DEFAULT 'a' COLLATE utf8mb4_bin, the COLLATE belongs to the column. */
+	p->leaves_collate = true;
 	parse_add(p, b, parse_operand(p));
 	return parse_end(p, b);
 }

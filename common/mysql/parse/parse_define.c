@@ -174,7 +174,8 @@ static bool begins_block(const struct parser *p)
 	}
 }
 
-/* Aggregates are not read, but their bodies may have semicolons. */
+/* Skips a CREATE AGGREGATE as AST_OTHER. Its body is parsed only to find the statement's end, since
+ * it may contain semicolons. */
 static struct ast *aggregate(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_OTHER);

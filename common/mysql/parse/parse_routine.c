@@ -21,7 +21,7 @@ static struct ast *parameter(struct parser *p, bool procedure)
 	return x;
 }
 
-/* The same words in any order. NO SQL and the like are told by their first word. */
+/* One characteristic of a routine, or NULL. For NO SQL and the like, `word` is the first word. */
 static struct ast *characteristic(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_OPTION);

@@ -133,7 +133,7 @@ static struct ast *fetch(struct parser *p)
 	return parse_end(p, &b);
 }
 
-/* LIMIT … ROWS EXAMINED n: a bound for the server's work, which has others here. */
+/* Ignores MariaDB's LIMIT … ROWS EXAMINED n, since drover has its own limits on a query's work. */
 static void skip_examined(struct parser *p)
 {
 	if (!parse_take_if(p, W_ROWS))

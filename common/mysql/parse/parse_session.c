@@ -256,7 +256,7 @@ static struct ast *reset_persist(struct parser *p)
 	}
 	if (b.node->flags || (p->tok.word != S_SEMICOLON && p->tok.word != S_END)) {
 		b.node->text = parse_name(p);
-		if (!b.node->text.n) /* `` must not mean all */
+		if (!b.node->text.n) /* an empty name would reset all variables */
 			parse_wrong(p);
 	}
 	return parse_end(p, &b);

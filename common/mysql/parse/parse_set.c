@@ -30,7 +30,7 @@ static struct ast *characters(struct parser *p)
 	return parse_end(p, &b);
 }
 
-/* ON, ALL and others are keywords elsewhere. */
+/* The value in a SET. ON, ALL and BINARY are reserved words, but are read as names here. */
 static struct ast *value(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_NAME);

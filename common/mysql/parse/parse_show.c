@@ -59,7 +59,7 @@ static void create(struct parser *p, struct builder *b)
 			parse_take(p);
 		return;
 	default:
-		p->tok.at = what->at; /* it was taken already */
+		p->tok.at = what->at; /* report the error at the word just consumed */
 		parse_wrong(p);
 	}
 	parse_add(p, b, what);
@@ -106,7 +106,7 @@ static void diagnostics(struct parser *p, struct builder *b)
 	if (parse_take_both(p, W_COUNT, S_OPEN)) {
 		parse_expect(p, S_STAR);
 		parse_expect(p, S_CLOSE);
-		b->node->flags = AST_F_ALL; /* their number */
+		b->node->flags = AST_F_ALL; /* only the count is wanted */
 		b->node->word = p->tok.word;
 		if (!parse_take_if(p, W_WARNINGS))
 			parse_expect(p, W_ERRORS);

@@ -61,7 +61,7 @@ struct ast *parse_word(struct parser *p, enum ast_kind kind);
 bool parse_is_name(const struct parser *p);
 struct slice parse_content(struct parser *p); /* takes the current token, whatever it is */
 struct slice parse_name(struct parser *p);
-struct slice parse_name_behind_dot(struct parser *p); /* where every word is one */
+struct slice parse_name_behind_dot(struct parser *p); /* accepts reserved words too */
 struct slice parse_text(struct parser *p);	      /* a text in quotes */
 struct slice parse_name_or_text(struct parser *p);
 struct ast *parse_named(struct parser *p, enum ast_kind kind); /* a node whose text is the name */

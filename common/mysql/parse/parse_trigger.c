@@ -369,7 +369,9 @@ struct ast *parse_body(struct parser *p)
 		n = statement(p);
 	parse_leave(p);
 	p->body = outer;
-	if (!p->rc && n->kind == AST_OTHER) { /* it runs by its text, which needs its first words */
+	/* An AST_OTHER is executed from its source text, so make the node span the whole
+	 * statement. */
+	if (!p->rc && n->kind == AST_OTHER) {
 		n->at = at;
 		n->n = p->end - at;
 	}

@@ -39,7 +39,7 @@ bool shape_scan(struct shape *shape, struct slice sql, unsigned modes)
 		shape->literals[shape->literals_n++] = (struct shape_literal){
 			t.word, slice_of(sql.p + t.at, t.n), value_of(&lexer, &t, &values)};
 		key = mempcpy(key, sql.p + copied, t.at - copied);
-		*key++ = 0; /* no token begins with it */
+		*key++ = 0; /* marks a literal; no token begins with a NUL */
 		*key++ = (uint8_t)t.word;
 		copied = end;
 	}

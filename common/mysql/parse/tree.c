@@ -9,7 +9,7 @@
 
 #define SHORT_LIST 32
 #define CHUNK_BYTES_MIN (4u << 10)
-#define CHUNK_BYTES_MAX (2u << 20) /* a large page of the processor's */
+#define CHUNK_BYTES_MAX (2u << 20) /* one huge page */
 
 struct ast_chunk {
 	struct ast_chunk *next;
@@ -17,8 +17,8 @@ struct ast_chunk {
 	alignas(max_align_t) uint8_t data[];
 };
 
-/* Long statements take whole large pages: the kernel needs more time to give out the same memory in
- * small ones than the parser to fill it. */
+/* The largest chunks use huge pages: faulting in the same memory as small pages takes the kernel
+ * longer than the parser needs to fill it. */
 static struct ast_chunk *new_chunk(size_t size_bytes)
 {
 	if (size_bytes != CHUNK_BYTES_MAX)

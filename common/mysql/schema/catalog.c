@@ -13,7 +13,7 @@
 #include <strings.h>
 
 #define COLUMNS_MAX 4096		/* of a table; SQLite has at most 2000 */
-#define REPLACED_BYTES_MIN (256u << 10) /* less is no reason to read all tables again */
+#define REPLACED_BYTES_MIN (256u << 10) /* least replaced SQL that justifies a full reload */
 
 static struct slice keep(struct ast_memory *m, struct slice text)
 {
@@ -202,7 +202,9 @@ static bool names_change_of(struct slice sql, size_t at, struct slice table)
 	       token_is_name(token_peek(slice_str(change), name_at), false, table);
 }
 
-/* A trigger still asks for its table's old name after SQLite's own ALTER TABLE has renamed it. */
+/* Whether statements should list their direct changes for my_is_direct() (rules/cascade.h): some
+ * trigger calls it, and all triggers support it. One whose table SQLite's own ALTER TABLE has
+ * renamed does not, since it still passes the old name. */
 static bool tells_cascades(const struct catalog *c)
 {
 	bool asks = false;
@@ -218,8 +220,8 @@ static bool tells_cascades(const struct catalog *c)
 	return asks;
 }
 
-/* ON UPDATE CURRENT_TIMESTAMP in a table without MySQL's definition is known by the trigger
- * `table.column.touch` alone, where the table may have had another name. */
+/* In a table without a MySQL definition, only the trigger `table.column.touch` shows that a column
+ * has ON UPDATE CURRENT_TIMESTAMP. The table part is ignored, since it may be an old name. */
 static void take_touch(struct catalog *c, const struct catalog_trigger *trigger)
 {
 	const struct catalog_table *found = catalog_table(c, trigger->table);

@@ -16,9 +16,9 @@
 
 struct catalog_table {
 	struct my_table table;
-	/* Its definition is MySQL's own, so its values have the forms of common/mysql/type.h.
-	 * Others have one that was made of SQLite's (catalog_older.h), and views without one have
-	 * none. */
+	/* It has a stored MySQL definition, so its values have the formats of common/mysql/type.h.
+	 * For other tables the definition is derived from SQLite's (catalog_older.h); other views
+	 * have none. */
 	bool ours;
 	struct slice sql; /* SQLite's text */
 	/* Of those that are not ours: */
@@ -60,9 +60,10 @@ struct catalog {
 	uint16_t collation;		  /* of tables that are made without one */
 	bool has_collation;		  /* the database has stored it */
 	bool reads_user, reads_variables; /* a trigger has USER() or the like; or @a */
-	bool tells_cascades;		  /* triggers must and can detect them (rules/cascade.h) */
-	unsigned user_shards;		  /* how many the database has; its owner sets this */
-	bool partial;			  /* an agent before 0.3.0 truncated the result */
+	/* Triggers need to tell direct changes from cascaded ones, and can (rules/cascade.h). */
+	bool tells_cascades;
+	unsigned user_shards; /* how many the database has; its owner sets this */
+	bool partial;	      /* an agent before 0.3.0 truncated the result */
 	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
 	struct catalog *original;  /* of a copy; else NULL */
@@ -70,10 +71,10 @@ struct catalog {
 	uint32_t copies_n;	   /* each copy holds one reference */
 };
 
-/* The query whose answer makes a catalog: a row for each column of the tables, and for those
- * without a definition of MySQL's one for each column of a key, too (catalog_older.c). Only the
- * first has the table's text. A trigger or index has its table's name for a column. A view has
- * none, since SQLite fails at one whose tables are gone: its columns are in its definition only. */
+/* The query that loads a catalog. It returns a row for each table column and, for tables without a
+ * MySQL definition, for each column of a key (catalog_older.c). Only a table's first row has its
+ * SQL. A trigger or index has its table's name in place of a column name. A view's columns are not
+ * queried, since that fails if its tables are gone; they come from its definition. */
 #define CATALOG_CLIENTS " " NOT_OWN_SQL("m.name") " AND m.name NOT LIKE '%" MERGE_OWNER "'"
 #define CATALOG_OLDER " WHERE m.type='table' AND NOT " MARKS_HAS_NOTE " AND"
 #define CATALOG_COLUMNS 10

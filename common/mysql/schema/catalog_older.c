@@ -38,8 +38,8 @@ static struct slice take_inside(struct slice sql, size_t *at)
 
 /* --- columns --- */
 
-/* What an ENUM becomes in SQLite: CHECK( `a` IN ('x','y') ) in the release, now without blanks and
- * with '' before the others. Empty: there is none. */
+/* Returns an ENUM's value list from the column's check, or an empty slice. The check has the older
+ * form CHECK( `a` IN ('x','y') ), or the current one CHECK(`a` IN ('','x','y')). */
 static struct slice choices(struct slice sql, struct slice name)
 {
 	static const char *const forms[][2] = {{"CHECK( `", "` IN ("}, {"CHECK(`", "` IN ('',"}};
@@ -153,7 +153,7 @@ static int read_column(const struct catalog_older_row *r, const struct catalog_t
 	if (rc)
 		return rc;
 	struct my_column *c = ret_column;
-	/* The check keeps an ENUM's values as MySQL's tables have them. */
+	/* An ENUM is not MY_FREE, since its check enforces the same values as in MySQL. */
 	c->flags |= (c->type.base == MY_ENUM ? 0 : MY_FREE) | (r->v[3].i ? MY_NOT_NULL : 0) |
 		    (t->first_release ? MY_FIRST_RELEASE : 0) |
 		    (r->v[2].i == 2   ? MY_VIRTUAL
@@ -223,7 +223,7 @@ static void add_key(struct my_table *t, const struct catalog_older_row *r, struc
 
 	if (r->v[5].i == 0) {
 		*key = (struct my_key){.kind = r->v[2].i ? MY_UNIQUE : MY_KEY, .parts = parts};
-		if (!slice_eq(r->v[3].s, slice_str("u"))) /* else it has no name of its own */
+		if (!slice_eq(r->v[3].s, slice_str("u"))) /* "u": an unnamed UNIQUE constraint */
 			key->name = ast_keep(memory, catalog_older_key_name(t, r->v[4].s));
 		t->keys_n++;
 	} else {
@@ -267,7 +267,8 @@ static bool is_long(struct my_type t)
 	return (t.base >= MY_TINYTEXT && t.base <= MY_LONGTEXT) || t.base >= MY_TINYBLOB;
 }
 
-/* MySQL's keys do not hold whole long texts, and none that are expressions or partial here. */
+/* Adapts keys on long strings to MySQL's key length limit, and leaves out expression indexes and
+ * partial indexes. */
 static void fit_keys(struct catalog_table *c)
 {
 	struct my_table *t = &c->table;
@@ -313,7 +314,7 @@ static bool parses(struct slice expression, struct ast_memory *memory)
 	size_t at = 0;
 
 	if (memchr(expression.p, '"', expression.n) || memchr(expression.p, '[', expression.n))
-		return false; /* names for SQLite only */
+		return false; /* "name" and [name] are SQLite's quoting */
 	if (!sqlite_text_lexes_alike(expression))
 		return false;
 	buf_init(&b, TEXT_BYTES_MAX);

@@ -26,8 +26,8 @@ struct table_draft {
 	int rc;
 	uint32_t *order;
 	uint32_t order_n, order_room;
-	/* Where the two differ, MySQL's rules apply instead of MariaDB's. A stored definition is
-	 * only read, and gets nothing by either. */
+	/* compat: where MySQL and MariaDB differ, MySQL's rules apply. stored: an existing
+	 * definition is being read, so no implicit attributes are added to it. */
 	bool compat, stored;
 	bool charset_given;	    /* for the table, by this statement */
 	const struct my_table *old; /* NULL: there is none */

@@ -128,7 +128,8 @@ void draft_check_column(struct table_draft *d, const struct my_column *c)
 bool draft_is_own_check(const struct table_draft *d, const struct ast *def,
 			const struct ast *option)
 {
-	/* A table with SQLite's rules cannot get other checks than those of a new column. */
+	/* A table with SQLite's rules (MY_FREE) can get a check only as part of a new column, so a
+	 * named check stays with its column there. */
 	bool nameless = !option->text.n || (d->old_n && d->old->columns[0].flags & MY_FREE);
 
 	return option == ast_find(def, AST_CHECK) && nameless && !d->compat &&

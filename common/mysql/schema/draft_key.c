@@ -24,7 +24,8 @@ static uint64_t key_bytes(struct my_type t)
 	return t.base >= MY_TINYTEXT && t.base != MY_ENUM && t.base != MY_SET ? t.length : 8;
 }
 
-/* Only texts have prefixes; long ones without get one, or are hashed, as in MariaDB. */
+/* Only string columns allow a prefix length. As in MariaDB, a key on a long column without one gets
+ * a prefix, or is hashed if it is unique; a primary key is refused. */
 static void check_length(struct table_draft *d, struct my_key *key, struct my_part *part)
 {
 	const struct my_column *column = &d->t.columns[part->column];

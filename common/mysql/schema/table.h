@@ -179,9 +179,11 @@ void my_check_name(const struct my_table *t, const struct my_column *c, char *re
 
 /* How a definition is printed. Without any of these, as in MariaDB. */
 enum my_form {
-	MY_FORM_MYSQL = 1,  /* as in MySQL 8.4 */
-	MY_FORM_DUMP = 2,   /* so that MySQL, MariaDB and drover all read it, and lose the least */
-	MY_FORM_STORED = 4, /* alone: with the hidden columns, and all that the other forms need */
+	MY_FORM_MYSQL = 1, /* as in MySQL 8.4 */
+	MY_FORM_DUMP = 2,  /* so that MySQL, MariaDB and drover all read it, and lose the least */
+	/* Not combined with the others. Includes hidden columns and all that the other forms
+	 * need. */
+	MY_FORM_STORED = 4,
 };
 
 /* "int unsigned" in MySQL's form, or else "int(10) unsigned". */
@@ -224,10 +226,10 @@ int table_rename(struct my_table *t, struct slice name, struct ast_memory *memor
 void my_table_set_legacy(struct my_table *t, bool legacy);
 /* Gives all columns COLLATION_TAILORED, where there are such weights, or none. */
 void my_table_set_tailored(struct my_table *t, bool tailored);
-/* Says whether the decimals that are stored as reals always have the nearest one. Before feature
- * level 5 they had SQLite's reading of a literal, whose last bit can differ. */
+/* Sets my_type.corrected for DECIMAL columns that are stored as reals: each value is the nearest
+ * double. Before feature level 5 SQLite parsed the literal, and the last bit could differ. */
 void my_table_set_exact(struct my_table *t, bool exact);
-/* Has it such a column for which this is so, or with `exact` false, is not? */
+/* Whether some column is my_type_may_be_misread() and has my_type.corrected equal to `exact`. */
 bool my_table_has_decimals(const struct my_table *t, bool exact);
 
 /* Removes a column, and the keys that have it. */

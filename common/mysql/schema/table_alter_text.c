@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Whether a column named in it is gone, *ret_gone, or still there, *ret_there. */
+/* Sets *ret_gone to a dropped column that `x` names, and *ret_there if it names any other. */
 static void look_for_columns(const struct table_draft *d, const struct ast *x,
 			     struct slice *ret_gone, bool *ret_there)
 {

@@ -117,8 +117,8 @@ void my_table_forget_column(struct my_table *t, uint32_t column)
 		(t->columns_n - column) * sizeof *t->columns);
 }
 
-/* Follows what SQLite's ALTER TABLE did: a name that is new in an old one's place is a renaming;
- * new columns stand at the end. */
+/* Updates the definition to the columns in `names`, which SQLite's ALTER TABLE may have changed. A
+ * new name at the position of a missing one is a rename; added columns come last. */
 static int follow(struct my_table *t, const struct slice *names, size_t n,
 		  struct ast_memory *memory, struct err *e)
 {

@@ -390,7 +390,7 @@ static void put_foreign(struct buf *b, const struct my_table *t, const struct my
 		my_name_print(f->to[i], b);
 	}
 	put(b, ")");
-	/* Each server omits its own default. */
+	/* Omit the default action: RESTRICT in MariaDB's format, NO ACTION in MySQL's. */
 	for (int i = 0; i < 2; i++) {
 		enum my_action action = i ? f->on_update : f->on_delete;
 		if (action == MY_RESTRICT ? form && f->says_restrict[i]
@@ -457,8 +457,8 @@ static void put_options(struct buf *b, const struct my_table *t, unsigned form)
 	}
 }
 
-/* In MySQL the name must be unique in the database, so a dump gives it the table's as a prefix, or
- * lets it choose. */
+/* In MySQL a check's name must be unique in the database. For a shared name, a dump gives MySQL the
+ * name with the table's as a prefix, or no name, so that MySQL generates one. */
 static void put_check(struct buf *b, const struct my_table *t, const struct my_check *check,
 		      unsigned form)
 {
