@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define ROUND_MS 1000
-#define ROUNDS_PER_DELAY 10 /* at least */
+#define ROUNDS_PER_DELAY 10 /* at least this many survey rounds per delay_ms */
 #define HEARTBEAT_DELAYS 4
 #define PATH_SIZE (CONF_PATH_MAX + 16)
 

@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-#define CALLS_MAX 4 /* that may block */
+#define CALLS_MAX 4 /* concurrent calls that may block */
 #define DELAY_MIN_MS 1000
 #define DELAY_MAX_MS 3600000
 
@@ -154,7 +154,7 @@ static int execute(const struct alerts_rpc *c, json_t *response, struct err *e)
 		return check_target(target, e) ? e->code : store(c, target, e);
 	if (op_is(c, "disable"))
 		return store(c, NULL, e);
-	/* The others work without a quorum, on the target that this node would use. */
+	/* "test" and "status" also work without a quorum, with this node's last known target. */
 	service_view(c->alerts->service, META_GROUP, &v);
 	if (v.leader)
 		catch_up(c->alerts, e);

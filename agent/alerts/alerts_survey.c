@@ -13,8 +13,10 @@
 #define RESPONSE_MS 3000
 #define SILENT_RESPONSE_MS 1000 /* for a member that did not respond last time */
 #define HEARD_MS 3000		/* peers ping each other every second */
-#define STUCK_MS 15000		/* without a round, as on a disk that hangs */
-#define RESTART_DELAYS 3	/* are added to the wait after an orderly stop */
+/* A node without a round for this long (a hung disk) is not active. */
+#define STUCK_MS 15000
+/* A node counts as restarting for this many delay_ms after an orderly stop. */
+#define RESTART_DELAYS 3
 
 /* --- responding --- */
 

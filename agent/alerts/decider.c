@@ -82,7 +82,8 @@ static struct overview overview_of(const struct alert_survey *s)
 	return o;
 }
 
-/* 0: it is a leader that does not respond to this node. */
+/* Returns the coordinator's id; 0: other nodes hear a leader of group 0 that does not respond to
+ * this node. */
 static uint32_t coordinator(const struct overview *o)
 {
 	const struct alert_survey *s = o->survey;
@@ -272,7 +273,8 @@ static void update_incidents(struct decider *d, const struct alert_survey *s)
 	}
 }
 
-/* The members do not know this node's own incident, and take care of all others. */
+/* For a removed node: closes the quorum-lost incidents that it has reported itself, which the
+ * members do not know, and drops all others, which the members handle. */
 static void withdraw(struct decider *d, const struct alert_survey *s)
 {
 	struct incidents *all = &d->incidents;

@@ -5,16 +5,18 @@
  * restart the wait, but only the coordinator opens and closes incidents. That is the leader of
  * group 0 or, without one, the responding node with the lowest id.
  *
- * A condition gains time while it holds and loses time while it does not, so a node that keeps
- * crashing is reported too. Its incident ends once it has been absent for the delay, doubled for
- * each recurrence within an hour. A symptom of another incident neither begins nor ends.
+ * A condition's timer counts up while the condition holds and down while it does not, so a node
+ * that keeps crashing is reported too. Its incident ends once it has been absent for the delay,
+ * doubled for each recurrence within an hour. An incident is neither opened nor closed while its
+ * condition is a symptom of another incident.
  *
- * Any node may post. It claims the turn before a survey, and posts only if that shows no other
- * claim; the higher id withdraws. So the others know an incident's id before the webhook does, and
- * take over from a node that cannot reach it. A message is repeated, with the same id, only if its
- * success did not become known. Nodes that cannot reach each other decide independently.
+ * Any node may post. It claims the right to post before a survey, and posts only if the survey
+ * shows no other claim; of two claimants, the higher id withdraws. So the others know an incident's
+ * id before the webhook does, and take over from a node that cannot reach it. A message is
+ * repeated, with the same id, only if its success did not become known. Nodes that cannot reach
+ * each other decide independently.
  *
- * A removed node only ends the lost quorum that it has reported itself while it was cut off.
+ * A removed node only closes a quorum-lost incident that it reported while it was cut off.
  *
  * Threads: pure; no clock, I/O or randomness.
  */
@@ -56,15 +58,15 @@ struct condition_timer {
 };
 
 /* Zero it, and set the first three fields. Only `incidents` must survive a restart. Save them
- * between a survey and decider_end: one that no survey has passed on would come back beside the
- * incident that the others have opened meanwhile. */
+ * between a survey and decider_end: an incident that was saved before a survey had shared it would,
+ * after a restart, duplicate the one that the other nodes have opened meanwhile. */
 struct decider {
 	uint32_t self;
 	uint64_t delay_ms;
 	bool ignored[CONDITIONS];
 	struct incidents incidents;
 	bool coordinates, claims, posting;
-	struct alert_incident message; /* that it has claimed the turn for */
+	struct alert_incident message; /* the incident whose next message it claims to post */
 	bool yields;
 	unsigned failures;
 	uint64_t round_ms, retry_ms;

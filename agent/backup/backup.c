@@ -83,7 +83,7 @@ static int step(struct backup *b, struct err *e)
 			b->shipper = NULL;
 	}
 	backup_report_problems(&b->shipping.report, leads, svc->problems);
-	/* An outage of the target is the shipper's to report. */
+	/* Check access only while shipping works: the shipper itself reports a target's outage. */
 	bool stands_by = !ships && backup_report_is_working(&b->shipping.report);
 	access_check_step(&b->access, svc, stands_by ? b->target : NULL);
 	if (!rc && b->target && !b->shipping.cluster)

@@ -148,11 +148,11 @@ static int try_repository(struct backup_rpc *c, bool create, struct err *e)
 	if (!rc)
 		rc = access_check_probe(svc, r, e);
 	repository_free(r);
-	/* To the caller, that code would mean this node. */
+	/* The client would take ERR_UNREACHABLE to mean this node, not the repository. */
 	return rc == ERR_UNREACHABLE ? ERR_IO : rc;
 }
 
-/* The command line of an earlier release does not know the setting. */
+/* Keeps the current verify_every_ms if the target has none, as from an earlier release's client. */
 static void keep_schedule(struct backup_rpc *c, json_t *target)
 {
 	json_t *status = backup_report_json(&c->backup->shipping.report);
@@ -247,7 +247,8 @@ static void *serve(void *arg)
 	return NULL;
 }
 
-/* A time from a previous leader, whose clock was ahead, counts only once it has come. */
+/* Handles the op "now". A future time, from a previous leader whose clock was ahead, is ignored
+ * until this node's clock has reached it. */
 static void hurry(struct backup_rpc *c)
 {
 	struct shipping *s = &c->backup->shipping;

@@ -32,7 +32,7 @@ int base_check_data(const struct base_check *c, struct err *e);
 int base_check_finish(const struct base_check *c, uint64_t bytes, json_t **ret_voters,
 		      struct err *e);
 
-/* Whether the outcome speaks against this node's digests. */
+/* Whether the comparison's outcome suggests that this node's data is wrong. */
 static inline bool base_check_is_refuted(const struct service_comparison *c)
 {
 	return c->differs || (c->settled && c->disputed && !c->same_as);

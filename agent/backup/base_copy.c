@@ -89,7 +89,8 @@ static int capture(struct base_copy *c, uint32_t group, struct group_copy *g, st
 	latch_wait(&g->made);
 	if (g->error.code)
 		return err_set(e, g->error.code, "%s", g->error.text);
-	/* The entries up to `committed` may be in earlier epochs. */
+	/* The copy must reach `committed`: entries up to there may be stored in earlier epochs, on
+	 * which a base copy must not depend. */
 	if (g->manifest.index < committed)
 		return err_set(e, ERR_STALE, "this node is applying its log again");
 	c->base.index[group] = g->manifest.index;
@@ -126,7 +127,8 @@ static int found_chunk(void *ctx, const char *name, struct err *e)
 	return rc < 0 ? rc : 0;
 }
 
-/* One request finds a thousand chunks. None is pruned during a base copy. */
+/* Lists the stored chunks, which takes one request per thousand instead of one each. The list stays
+ * valid, because no chunk is pruned during a base copy. */
 static int list_chunks(struct base_copy *c, struct err *e)
 {
 	struct objects *objects = c->contents.repository->objects;

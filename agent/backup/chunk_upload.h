@@ -20,7 +20,7 @@ struct chunk_upload {
 	uint64_t epoch;
 	struct prune *prune;		      /* that runs meanwhile, or NULL */
 	struct name_set *listed;	      /* the stored chunks; NULL: each is looked up */
-	bool rereads;			      /* stored chunks, and replaces damaged ones */
+	bool rereads;			      /* verify stored chunks, and replace damaged ones */
 	uint64_t chunks, missing;	      /* added up over the batches that succeeded */
 	uint64_t first_wait_ms, last_wait_ms; /* for an unreachable member */
 };

@@ -164,7 +164,7 @@ bool backup_report_is_working(struct backup_report *r)
 	return working;
 }
 
-/* Seconds since the time in a field. What never happened is as old as the backup. */
+/* Seconds since the time in a field; if it is unset, since the backup was enabled. */
 static double age_s(const json_t *o, const char *key)
 {
 	int64_t then_us = json_field_int(o, json_field_int(o, key) ? key : "enabled_us");

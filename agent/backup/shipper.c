@@ -203,7 +203,8 @@ static void report_inventory(struct inventory *v, json_t *o)
 	set_error(o, "gap", gaps ? v->ranges[gaps - 1].ended : "");
 }
 
-/* A failure to read it is repeated in the next round. */
+/* Reports which voters the newest base copy was compared with. A failed read is retried in the next
+ * round. */
 static void report_voters(struct shipper *s, json_t *o)
 {
 	const struct inventory_base *base = inventory_newest(&s->inventory);
@@ -327,7 +328,7 @@ static void *run(void *arg)
 		uint64_t begun_ms = clock_mono_ms();
 		json_t *report = json_pack("{s:s}", "node", s->service->conf->name);
 		struct err e = {0};
-		/* The clock was set back. Whoever still waits repeats the request. */
+		/* The clock was set back. A waiting `backup now` repeats its request. */
 		if (clock_wall_us() < s->round_us)
 			s->shared->base_wanted_us = s->base_begun_us = 0;
 		if (atomic_exchange(&s->shared->round_wanted_us, 0) > s->saved_us) {
@@ -375,7 +376,7 @@ int shipper_start(struct shipper **ret_shipper, struct shipping *shared, const j
 	s->service = shared->service;
 	s->version.term = term;
 	s->aged_ms = clock_mono_ms();
-	shared->base_wanted_us = 0; /* whoever still waits repeats the request */
+	shared->base_wanted_us = 0; /* a waiting `backup now` repeats its request */
 	int failure = thread_start(&s->thread, "backup-ship", run, s);
 	if (failure) {
 		json_decref(s->target);

@@ -149,7 +149,8 @@ static int pack(struct shipper *s, uint32_t g, uint64_t last, uint64_t limit,
 	return rc;
 }
 
-/* Stores them once they have been compared. Wrong ones would make a good backup look damaged. */
+/* Stores the digests at the last shipped barrier, once they have been compared with the other
+ * nodes'. Wrong digests would make a good backup look damaged. */
 static int ship_digests(struct shipper *s, uint32_t g, struct err *e)
 {
 	const struct service_repair *repair = s->service->repair;

@@ -14,8 +14,8 @@ struct shipper_task {
 	pthread_t thread;
 	uint64_t begun_ms; /* monotonic */
 	atomic_bool stop, done;
-	struct err error; /* the thread's until it is done */
-	uint64_t missing; /* chunks of the log that was shipped meanwhile */
+	struct err error; /* belongs to the task's thread until `done` */
+	uint64_t missing; /* missing chunks in the log that was shipped while the task ran */
 };
 
 struct shipper_failure {
@@ -33,7 +33,7 @@ struct shipper_verification {
 	pthread_t thread;
 	bool running;
 	atomic_bool done;
-	struct err error; /* like took_ms, the thread's until it is done */
+	struct err error; /* this and took_ms belong to `thread` until `done` */
 	uint64_t took_ms;
 	uint64_t previous_us;	/* time_us when it began */
 	uint64_t checked_epoch; /* of its base copy */

@@ -22,7 +22,7 @@ enum {
 
 #define CONDITION_DELAY_S 15 /* the shortest wait_s; `alerts enable --delay` scales them all */
 
-/* Which reports are one incident. */
+/* Which reports of a condition are combined into one incident. */
 enum condition_scope {
 	PER_NODE,
 	PER_CLUSTER,

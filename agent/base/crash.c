@@ -88,7 +88,7 @@ void crash_report_from_now(void)
 	struct sigaction before;
 	void *frame;
 
-	/* What allocates memory on first use must not be left to the handler. */
+	/* These allocate memory on first use, which must not happen in the signal handler. */
 	backtrace(&frame, 1);
 	tzset();
 	thread_add_signal_stack();

@@ -15,7 +15,7 @@
 #define PATH_SIZE (QUARANTINE_PATH_MAX + 4 * NAME_SIZE)
 #define DEPTH_MAX 3 /* an entry, snapshots/, one snapshot */
 #define OPEN_S 60
-/* Entries go well before the node would find its disk full. */
+/* Free space to keep, so that entries are deleted well before the node finds its disk full. */
 #define SPARE_BYTES (32u << 20)
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -153,7 +153,8 @@ static void drop_entries(const struct agent_conf *conf, const struct disk *d, si
 	free(all.of);
 }
 
-/* Returns a time, from now on, that no record has. */
+/* Deletes the oldest records above the limit. Returns a timestamp for a new record: now, or the
+ * next second that no record uses. */
 static int64_t prepare_record(const struct disk *d, const char *root)
 {
 	struct quarantine_names all = list(d, root);
@@ -215,7 +216,7 @@ int quarantine_close(const struct agent_conf *conf, const struct disk *disk, con
 		drop_entries(conf, disk, QUARANTINE_ENTRIES_MAX, bytes_below(disk, dir, DEPTH_MAX),
 			     0);
 	pthread_mutex_unlock(&lock);
-	/* Another thread has needed the space. */
+	/* ERR_NOT_FOUND: another thread has deleted the entry to free space. */
 	return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

@@ -22,7 +22,7 @@
 #define QUARANTINE_PATH_MAX (CONF_PATH_MAX + 96)
 #define QUARANTINE_FAILING_REPAIRS 3 /* within QUARANTINE_FAILING_DAYS */
 #define QUARANTINE_FAILING_DAYS 30
-#define QUARANTINE_INTACT "-intact" /* ends the name of an entry that does not count */
+#define QUARANTINE_INTACT "-intact" /* name suffix of an entry not counted as a repair */
 
 /* Makes an empty entry and its record, durably. `name` is short: "node", "ns-7". `why` says what is
  * damaged. The caller renames the files into ret_dir, syncs the directories that they were in, and

@@ -1,9 +1,10 @@
-/* Gives a node that joins its share of one file system's chunks, on the node that leads its group.
+/* Rebalances one file system's chunks, so that a node that joins gets its share. It runs on the
+ * leader of the file system's group.
  *
- * After heal.h has looked through all chunks, and none needs a copy, what each node has is compared
- * with what its disk could hold. If that is very uneven (decide.h), the chunks are gone through
- * once, and copies are moved from fuller nodes to emptier ones, at half the speed of healing. Then
- * heal.h looks again. The same is done for chunks whose copies share a zone needlessly.
+ * After heal.h has scanned all chunks, and none needs a copy, each node's usage is compared with
+ * its capacity. If that is very uneven (decide.h), one pass over the chunks moves copies from
+ * fuller nodes to emptier ones, at half the healing rate. Then heal.h scans again. The same is done
+ * for chunks whose copies share a zone needlessly.
  *
  * A move makes the new copy first. Then one request records it as good, and the old one as bad if
  * enough others are good; so never fewer are recorded than wanted. The old copy's node drops it

@@ -86,8 +86,8 @@ static int write_cached(const struct disk *disk, struct disk_file *f, uint8_t *h
 	return rc;
 }
 
-/* Writes past the system's cache need memory that is aligned; to copy the bytes there costs much
- * less than the cache does. */
+/* Writes with direct I/O, which needs aligned memory. Copying the bytes into it costs much less
+ * than going through the page cache. */
 static int write_large(const struct disk *disk, struct disk_file *f, uint8_t *head,
 		       const uint8_t *bytes, uint32_t n, struct err *e)
 {

@@ -37,7 +37,7 @@ struct chunks {
 
 /* --- requests --- */
 
-/* What is answered: a text or the head of a part, and the part's bytes, if there are any. */
+/* A response: a text or an encoded chunk_part header, then the chunk's bytes, if there are any. */
 struct answer {
 	struct buf *head;
 	struct blob *bytes;

@@ -1,11 +1,11 @@
 /* The contents of files on this node: answers RPC_CHUNK, and cares for what is on the disk.
  *
- * Chunks live in `chunks/` of the data directory (dir.h), and are no part of the log, of snapshots
- * or of the groups' data. A read replica keeps none: it has no part in what the cluster promises,
- * and may be away for as long as it likes.
+ * Chunks are stored in `chunks/` of the data directory (dir.h), and are no part of the log, of
+ * snapshots or of the groups' data. A read replica stores none: the cluster's guarantees do not
+ * depend on it, and it may be offline for any time.
  *
- * Who may read a chunk is decided by its volume's number, which is random, and told to those who
- * may read the namespace.
+ * Knowing a volume's number is the permission to read its chunks. The number is random, and is
+ * given only to clients that may read the namespace.
  *
  * Threads: "chunk-read" and "chunk-write" answer calls; "chunk-care" and "chunk-scrub" look after
  * the directory (care.h), "chunk-heal" after the file systems whose groups this node leads

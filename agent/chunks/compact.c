@@ -21,7 +21,7 @@ struct chunk_rewrite {
 	uint64_t ino;
 	struct fs_piece chunk;
 	struct buf old;	  /* the pieces that it replaces */
-	struct buf bytes; /* theirs */
+	struct buf bytes; /* the contents of those pieces */
 };
 
 /* --- one chunk --- */
@@ -189,7 +189,8 @@ static int write_in_session(struct compact *c, const struct compact_context *x,
 	if (!rc)
 		rc = replace(c, x, w, e);
 	op = (struct fs_op){.verb = FS_LEAVE, .session = w->chunk.session};
-	chunk_asker_file(x->asker, x->namespace, &op, &reply, NULL); /* or else it expires */
+	/* If this fails, the session expires. */
+	chunk_asker_file(x->asker, x->namespace, &op, &reply, NULL);
 	return rc;
 }
 

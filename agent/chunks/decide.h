@@ -3,17 +3,19 @@
  * A copy counts if it is good, and on a node that is up or has been away only briefly. A chunk with
  * fewer of them than its file system wants is copied, from a node that is up to another one.
  *
- * A node that comes back after its copies were replaced has some too many. Who drops one follows
- * from a rank, a hash of chunk and node, without any agreement: a node drops its own copy after it
- * has made sure that enough copies of lower rank are good. So the copies of the lowest ranks stay,
- * however many nodes decide at the same time, and whatever each of them knows.
+ * When a node comes back after its copies were replaced, some chunks have too many. A rank, a hash
+ * of chunk and node, decides which node drops its copy, without any coordination: a node drops its
+ * own copy after it has verified that enough copies of lower rank are good. So the copies of the
+ * lowest ranks stay, however many nodes decide at the same time, and whatever each of them knows.
  *
- * Copies are moved from nodes that have much of a file system, by their room, to those that have
- * little. Each move leaves the fuller node at least as full as the emptier one, so it ends.
+ * Copies are moved from nodes that hold much of a file system, relative to their capacity, to those
+ * that hold little. Each move leaves the fuller node at least as full as the emptier one, so
+ * rebalancing terminates.
  *
- * Zones come before space. A new copy goes to a zone that has none, if a node there can take it. A
- * copy that shares its zone with another is moved to such a zone, and no move makes copies share
- * one. Ranks ignore zones, since nodes may disagree about those; a move repairs what a drop spoils.
+ * Zones take priority over space. A new copy goes to a zone that has none, if a node there can take
+ * it. A copy that shares its zone with another is moved to such a zone, and no move makes copies
+ * share one. Ranks ignore zones, since nodes may disagree about those; if dropping a copy leaves
+ * the others in one zone, a later move spreads them again.
  *
  * Threads: pure.
  */

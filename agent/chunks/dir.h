@@ -5,23 +5,23 @@
  *   chunks/trash/<hour>/<name>   removed, and kept for a day
  *   chunks/checked-<xx>          the part that was checked last; empty
  *
- * A name is "<session>-<number>", in new/ and trash/ behind "<volume>-", all in hex. xx, the part,
- * is a hash of session and number, so that no directory becomes large. A file has the chunk's id
- * and checksums, then its bytes (chunk_file.h), and is never changed.
+ * A name is "<session>-<number>", in new/ and trash/ with the prefix "<volume>-", all in hex. xx,
+ * the part, is a hash of session and number, so that no directory becomes large. A file has the
+ * chunk's id and checksums, then its bytes (chunk_file.h), and is never changed.
  *
  * Recovery: a chunk is written to new/, its file is synced, then new/ itself, and only then is it
- * moved to its place. So a file that has a place is whole. The move is not synced: a crash leaves
- * the file under one of both names. After a crash, files in new/ may be whole or not, which their
- * checksums tell: chunk_dir_open moves the whole ones and removes the others. Only chunks of the
- * last seconds before a crash can be there, because the system writes such moves out by itself. So
- * a chunk costs one write of the disk's journal instead of two.
+ * renamed to its final path. So a file there is complete. The rename is not synced: a crash leaves
+ * the file under either name. After a crash, files in new/ may be incomplete, which their checksums
+ * show: chunk_dir_open renames the complete ones and removes the others. Only chunks of the last
+ * seconds before a crash can be there, because the kernel writes renames back by itself. So a chunk
+ * costs one write of the file system's journal instead of two.
  *
  * The bytes begin to be written before the file is synced, so that the sync of the log, which waits
  * for the same journal, is not held up by them.
  *
- * Removed chunks go to the trash, for a day of the agent's running time, which no wrong clock makes
- * shorter. Whoever asks for one brings it back: so a restored backup finds them. reclaim.h says
- * when they are deleted sooner.
+ * Removed chunks stay in the trash for a day of the agent's running time, so a wrong wall clock
+ * cannot shorten that. A request for such a chunk moves it back, so that a restored backup finds
+ * its chunks. reclaim.h says when they are deleted sooner.
  *
  * Threads: any. Calls that write the same chunk wait for each other.
  */
@@ -50,10 +50,10 @@ void chunk_dir_close(struct chunk_dir *f); /* NULL is fine */
  * data do not match their checksums. ERR_EXISTS: other bytes have this id. */
 int chunk_dir_put(struct chunk_dir *f, const struct chunk_request *r, struct err *e);
 
-/* Finds the blocks that touch these bytes; those behind the chunk's end are left out.
- * ret_part->data has only their length: they are in *ret_file, from CHUNK_HEAD_BYTES +
- * ret_part->offset on, and nobody has checked them. The caller closes the file. ERR_NOT_FOUND;
- * ERR_CORRUPT: the file's head is damaged, or the file has another size. */
+/* Finds the blocks that overlap this byte range, up to the chunk's end. Nothing is read into
+ * ret_part->data, which has only their length: the blocks are in *ret_file at CHUNK_HEAD_BYTES +
+ * ret_part->offset, and are not verified. The caller closes the file. ERR_NOT_FOUND; ERR_CORRUPT:
+ * the file's head is damaged, or the file has another size. */
 int chunk_dir_find(struct chunk_dir *f, const struct chunk_id *id, uint32_t offset, uint32_t length,
 		   struct chunk_part *ret_part, struct disk_file **ret_file, struct err *e);
 

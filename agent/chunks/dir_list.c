@@ -1,4 +1,4 @@
-/* What is in the directory: for whoever looks after it. */
+/* Lists and counts the contents of the chunk directory, for its background maintenance. */
 #include "agent/chunks/dir_state.h"
 
 #include <stdio.h>
@@ -64,8 +64,8 @@ static void count_sizes(struct chunk_dir *f, const struct chunk_id *ids, size_t 
 	}
 }
 
-/* Nobody adds or removes chunks while the names are read, and later changes are counted by those
- * who make them. */
+/* The write lock keeps other threads from adding or removing chunks while the names are read. Later
+ * changes are counted by the threads that make them. */
 int chunk_dir_count(struct chunk_dir *f, unsigned part, struct err *e)
 {
 	uint64_t *volumes = malloc(VOLUMES_MAX * sizeof *volumes);

@@ -1,12 +1,11 @@
 /* Makes the missing copies of one file system's chunks, on the node that leads its group.
  *
- * All its chunks are looked through when copies are missing, when a node was lost or has come back,
- * and now and then. Those that need a copy are remembered, as many as decide_urgent holds, with the
- * fewest copies first. Then a few at a time are copied, from node to node, and recorded. Copies on
- * former members are forgotten once there are enough others.
+ * All its chunks are scanned when copies are missing, when a node was lost or has come back, and
+ * periodically. Those that need a copy are queued, as many as decide_urgent holds, with the fewest
+ * copies first. Then a few at a time are copied from node to node, and recorded in the metadata.
+ * Copies on former members are removed from the metadata once there are enough others.
  *
- * Looking takes time, of which it uses a twentieth at most. Copying keeps to the speed that the
- * settings allow.
+ * Scanning takes at most 5% of the time. Copying is limited to the configured rate.
  *
  * Threads: one.
  */

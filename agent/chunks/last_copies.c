@@ -13,7 +13,7 @@
 
 struct last_copies {
 	struct service *service;
-	atomic_bool running; /* whoever sets it owns the rest */
+	atomic_bool running; /* the thread that sets it owns the fields below */
 	struct chunk_asker asker;
 	struct chunk_nodes nodes;
 	struct job *job;

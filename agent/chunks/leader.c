@@ -234,7 +234,8 @@ static bool is_outdated(const struct chunk_leader *l, const struct led *led, uin
 	return led->info.volume && led->plain_at != defined(l, led);
 }
 
-/* A namespace without a file system is rarely asked, since creating one changes its schema. */
+/* Whether to read FS_INFO again. A namespace without a file system is rarely queried while its
+ * schema is unchanged, since creating a file system changes the schema. */
 static bool is_due(const struct chunk_leader *l, const struct led *led, uint64_t now_ms)
 {
 	uint64_t every_ms = led->plain_at == defined(l, led) ? SELDOM_MS : l->round_ms;

@@ -7,8 +7,8 @@
  * less often if counting takes long. After a restore, all nodes are asked to compare their copies
  * with the metadata.
  *
- * A namespace without a file system is asked again when its definitions have changed, and only a
- * few at a time: each that is asked has to be opened, and a busy one has to commit for it.
+ * A namespace without a file system is queried again when its schema has changed, and only a few at
+ * a time: each query opens the namespace, and makes a busy one commit.
  *
  * Threads: "chunk-heal"; chunk_leader_volumes: any.
  */

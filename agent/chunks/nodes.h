@@ -1,4 +1,4 @@
-/* How the other nodes are, for decide.h.
+/* Tracks the state and free space of the cluster's nodes, as input for decide.h.
  *
  * Threads: one for each struct chunk_nodes.
  */

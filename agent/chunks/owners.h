@@ -1,8 +1,8 @@
-/* Which namespaces have which volume, as the cluster says at this moment.
+/* The current mapping from volumes to the namespaces that use them (their owners).
  *
- * A volume may have several: a restored backup has the number of the original. Whatever is decided
- * about its chunks, all of them must agree. A volume that no namespace has is forgotten only if
- * every namespace has answered.
+ * A volume may have several owners: a restored backup has the same volume number as the original.
+ * All of them must agree to any decision about its chunks. A volume counts as having no owner only
+ * if every namespace has responded.
  *
  * Threads: one for each struct.
  */

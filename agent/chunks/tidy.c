@@ -203,7 +203,7 @@ static bool others_are_good(struct tidy *t, const struct chunk_owner *owner,
 	return good >= owner->copies;
 }
 
-/* Takes this node's copy out of the metadata, if they can spare it. */
+/* Removes this node's copy from the metadata, unless it is still needed. true: it was removed. */
 static bool is_given_up(struct tidy *t, const struct chunk_owner *owner, const struct fs_chunk *c)
 {
 	struct fs_op op = {.verb = FS_COPY, .flags = FS_SPARE};

@@ -1,14 +1,14 @@
-/* Brings this node's chunks and what the metadata say about them together.
+/* Reconciles the chunks on this node's disk with the file systems' metadata.
  *
- * From the disk's side (tidy_volume): a chunk that no file needs any more goes to the trash, one
- * that the metadata do not know on this node is checked and reported. It goes only if every
- * namespace of its volume has said FS_CHUNK_DEAD, each in one linearizable read. Any error, any
- * short answer and anything unknown keeps it.
+ * tidy_volume goes through the disk: a chunk that no file needs any more is moved to the trash, and
+ * one that the metadata do not list on this node is verified and reported. A chunk is removed only
+ * if every namespace of its volume has returned FS_CHUNK_DEAD, each in one linearizable read. After
+ * an error, or a short or unknown response, it is kept.
  *
- * From the metadata's side (tidy_owner): a copy that is not here is reported, so that it is made
- * again; one too many is dropped after the others have proven good (decide.h). The metadata give it
- * up first, which they refuse if it is needed after all. So two nodes never drop copies that rely
- * on each other.
+ * tidy_owner goes through the metadata: a copy that is missing here is reported, so that it is made
+ * again; a surplus copy is dropped after the others have been verified (decide.h). It is first
+ * removed from the metadata, which fails if it is needed after all. So two nodes never drop copies
+ * that rely on each other.
  *
  * A file or directory that cannot be read or removed does not stop the work on the others.
  *
@@ -35,7 +35,7 @@ int tidy_owner(struct tidy *t, const struct chunk_owner *owner, struct err *e);
 /* Moves all chunks of a volume to the trash: no namespace has it. */
 int tidy_forgotten(struct tidy *t, uint64_t volume, struct err *e);
 
-/* Reads and checks a copy, and reports what it is. */
+/* Reads and verifies a copy, and records its state in the metadata. */
 int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, struct err *e);
 /* Reads a part of all volumes, at most so many bytes a second, and calls found() for each copy
  * that failed its check. ERR_CORRUPT: all was read except unreadable directories. Any thread. */

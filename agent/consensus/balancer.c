@@ -11,9 +11,9 @@
 #include <stdlib.h>
 
 #define WATCH_MS 100
-#define CHOOSE_MS 200 /* and up to twice that in addition */
+#define CHOOSE_MS 200 /* interval between choices, plus up to twice that at random */
 #define PROBES 3
-#define PROBE_MS 1000 /* for all of them */
+#define PROBE_MS 1000 /* time limit for all PROBES together */
 #define DRAIN_FIRST_MS 10
 #define RETRY_FIRST_MS 250u
 #define RETRY_MAX_MS 8000u
@@ -475,7 +475,8 @@ void balancer_run(struct balancer *b, struct core_now t, uint64_t *deadline_ms)
 	}
 	if (b->probe.move.reason != CHOICE_NONE && !probe_goes_on(b, t))
 		b->probe.move.reason = CHOICE_NONE;
-	/* An acknowledgement that is late must be noticed before it arrives. */
+	/* Poll during a probe: lateness can be measured only while the acknowledgement is
+	 * missing. */
 	if (b->probe.move.reason != CHOICE_NONE && t.now_ms + 2 < *deadline_ms)
 		*deadline_ms = t.now_ms + 2;
 }

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define READ_WAIT_GROWS 16 /* how much longer than at first a confirmation may take */
+#define READ_WAIT_GROWS 16 /* read_wait_ms grows to at most this multiple of read_retry_ms */
 
 /* An append that was passed to a link and not yet reported to Raft. */
 struct sent {
@@ -357,7 +357,8 @@ int core_propose(struct core *c, struct core_now t, uint32_t group, struct blob 
 
 	ev.count = 1;
 	ev.entry_kind = RAFT_ENTRY_DATA;
-	/* An empty entry lets the log be applied and compacted again: agent/wal/decided.h. */
+	/* An empty entry is accepted even on a nearly full disk: it ends an abandoned large write,
+	 * so that the log can be applied and compacted again (agent/wal/decided.h). */
 	if (data->size_bytes ? wal_takes(c->o.wal) : wal_room(c->o.wal)) {
 		int rc = core_step(c, group, ev, &entry, entry.index, &refused, e);
 		if (rc < 0)

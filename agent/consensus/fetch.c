@@ -63,8 +63,9 @@ static void fetch_one(struct fetcher *f, struct entry_fetch *one)
 
 	int rc = wal_read(f->o->wal, one->group, m->prev_index + 1, want, f->o->conf->append_bytes,
 			  entries, &n, &e);
-	/* The peer would wait until another node leads, unless a repair compacts past the entries,
-	 * so that it gets a snapshot. That is possible only for committed ones. */
+	/* With a damaged log the peer would be stuck until another node leads, so exit. The
+	 * exception is if a repair will compact past the entries, so that the peer gets a snapshot.
+	 * That is possible only for committed entries. */
 	if (rc == ERR_CORRUPT && !(e.detail.reason == REASON_DAMAGED && f->o->conf->auto_repair &&
 				   m->prev_index + want <= m->commit))
 		agent_fatal("log", &e);

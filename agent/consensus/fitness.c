@@ -5,7 +5,8 @@
 #define WINDOW (FITNESS_SECONDS * PER_SECOND)
 #define REPORT_STEP_MS (FITNESS_SLOW_MS / FACTOR)
 #define REMEMBERED_MAX_MS 400
-/* Longer than the next operation needs to count as hung, if the disk completes one now and then. */
+/* Samples for which a disk stays ranked as hung. This exceeds FITNESS_HUNG_MS, so that a disk that
+ * completes an operation now and then does not seem to recover. */
 #define STAYS_HUNG (3 * PER_SECOND)
 
 _Static_assert(FACTOR *REMEMBERED_MAX_MS < FITNESS_HUNG_MS, "a hung leader must be replaced");
@@ -58,7 +59,7 @@ const struct fitness_voter *fitness_best(const struct fitness_view *v, raft_id p
 
 static bool majority_is_faster(const struct fitness_view *v, uint32_t wait_ms)
 {
-	/* A disk that has been waiting for less long may hang just the same. */
+	/* Cap the limit: another disk's wait may be shorter only because it began to hang later. */
 	uint32_t limit_ms = wait_ms / FACTOR < FITNESS_HUNG_MS ? wait_ms / FACTOR : FITNESS_HUNG_MS;
 	unsigned faster = 0;
 
@@ -80,7 +81,7 @@ static uint32_t longest_ms(const struct fitness_disk *d, unsigned first, unsigne
 	return longest;
 }
 
-/* The wait that was reached in every second. */
+/* Takes the longest wait in each second of the window, and returns the least of these. */
 static uint32_t sustained_ms(const struct fitness_disk *d)
 {
 	uint32_t least = UINT32_MAX;

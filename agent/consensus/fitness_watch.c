@@ -12,9 +12,10 @@
 #define STALLED_MS 2500 /* an executor reports it every second */
 #define REPEAT_MS 1000
 #define PAUSE_FIRST_MS 500u
-#define CAUSE_MS ((FITNESS_SECONDS - 2) * 1000) /* a shorter lead cannot have made it slow */
+/* Leading for less time than this cannot be the cause of a slow disk. */
+#define CAUSE_MS ((FITNESS_SECONDS - 2) * 1000)
 #define PAUSE_MAX_MS 16000u
-#define FOLLOWERS_HEAR_MS 3000 /* each other only by a ping every second */
+#define FOLLOWERS_HEAR_MS 3000 /* followers hear each other only by a ping every second */
 
 void fitness_watch_init(struct fitness_watch *w)
 {

@@ -412,7 +412,8 @@ static bool reads_wait(struct loop *l)
 	return false;
 }
 
-/* A read that arrived just before its group's bit was cleared has not called the strand. */
+/* Publishes `confirming`. A read that arrived just before its group's bit was cleared has not woken
+ * the loop, so this does it. */
 static void show_confirming(struct loop *l)
 {
 	uint64_t groups = 0;

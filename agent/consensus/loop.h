@@ -32,7 +32,7 @@ struct store_snapshot;
 /* The worst state among this node's copies of a group's databases. */
 enum copy_state { COPIES_INTACT, COPIES_DAMAGED, COPIES_UNUSABLE };
 
-/* What the loop reports to the rooms above. All are called in its strand and must only enqueue. */
+/* The loop's callbacks to higher layers. All are called in its strand and must only enqueue. */
 struct loop_ports {
 	void *ctx;
 	void (*agreed)(void *ctx, uint32_t group, uint64_t index); /* as in core.h */

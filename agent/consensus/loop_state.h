@@ -81,8 +81,8 @@ struct loop {
 	atomic_bool asking_shown;     /* rejoin.asking for other threads */
 	struct mailbox box;
 	_Atomic(struct core_read *) reads[CORE_GROUPS_MAX]; /* from loop_read, newest first */
-	/* A bit for each group with a confirmation in progress. Its end runs the loop, so further
-	 * reads need not. */
+	/* A bit for each group with a read confirmation in progress. The loop runs anyway when that
+	 * ends, so further reads need not wake it. */
 	atomic_uint_fast64_t confirming;
 	struct strand strand;
 	struct fetcher *fetcher;

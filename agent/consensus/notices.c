@@ -4,7 +4,7 @@
 
 #define QUICK_US 5000 /* notices that follow each other faster are held back */
 
-/* The follower's place, or one for it. NULL: all are in use. */
+/* Finds or assigns the follower's slot. NULL: all are in use. */
 static struct notice *place_of(struct notices *n, uint32_t group, raft_id to)
 {
 	struct notice *free = NULL;

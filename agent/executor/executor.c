@@ -20,7 +20,7 @@
 #define RECOVERY_MS 5000    /* how long session reads wait for a leader after a restart */
 #define READ_WAIT_US 50000u /* the longest extra wait of a read for changes it did not ask for */
 #define LOOK_AGAIN_US 2000u /* interval for snapshots that wait for a checkpoint */
-#define URGENT_US 20000u    /* how long one waits whose transaction holds locks */
+#define URGENT_US 20000u    /* a snapshot whose transaction holds locks is urgent after this wait */
 
 static void put_mail(struct executor *s, const struct executor_mail *m)
 {
@@ -41,7 +41,7 @@ void executor_post(struct executor *s, const struct executor_mail *m)
 	strand_call(&s->strand);
 }
 
-/* Is the next entry still incomplete with this write? Then the executor need not know of it yet. */
+/* Counts a new write. true: the next entry waits for more, so the executor need not be woken. */
 static bool is_gathered(struct executor *s)
 {
 	unsigned lacks = atomic_load(&s->lacks);
@@ -65,8 +65,8 @@ void executor_submit(struct executor *s, struct job *take_job)
 	if (m) {
 		*m = (struct executor_mail){.kind = EXECUTOR_SUBMIT, .job = take_job};
 		if (mailbox_offer(&s->box, &m->mail)) {
-			/* Only now: the executor looks into its mailbox after it has reset `lacks`.
-			 */
+			/* Test this only after posting: the executor checks its mailbox after it
+			 * has reset `lacks`. */
 			if (at_once || !is_gathered(s))
 				strand_call(&s->strand);
 			return;
@@ -104,8 +104,8 @@ void executor_role(struct executor *s, bool leader, uint64_t term)
 		s, &(struct executor_mail){.kind = EXECUTOR_ROLE, .leader = leader, .term = term});
 }
 
-/* The index matters only when something waits for it; else there is time until the entry is
- * committed. */
+/* Wakes the executor only if the proposal was refused or something waits for its index. Otherwise
+ * the mail can wait until the entry is committed. */
 void executor_proposed(struct executor *s, void *token, uint64_t index, uint64_t term)
 {
 	struct executor_mail m = {
@@ -339,7 +339,8 @@ static void drop(struct executor *s, uint64_t ns)
 {
 	struct err e;
 
-	/* Batches in progress may be for it: roll them back, the log brings the others again. */
+	/* Batches in progress may write to this namespace, so roll back all of them. Those of other
+	 * namespaces are applied again from the log. */
 	if (!executor_idle(s)) {
 		MARK(namespace_dropped_with_batches_under_way);
 		executor_take_back(s);
@@ -525,7 +526,7 @@ static uint64_t run(void *ctx)
 				       s->install || s->drops_n > 0);
 	atomic_store(&s->awaits_index, awaits);
 	atomic_store(&s->lacks, (unsigned)lacks);
-	/* It may have come meanwhile. */
+	/* The awaited index may have been posted before awaits_index was set. */
 	return awaits && mailbox_waits(&s->box) ? 0 : wake_us;
 }
 

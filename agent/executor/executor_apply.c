@@ -99,7 +99,7 @@ static void settle(struct executor *s, uint64_t index, bool changed)
 		executor_flush_now(s);
 }
 
-/* false: the executor is stalled until a checkpoint has returned some. */
+/* Whether there is disk space to apply more. false: stalled until a checkpoint frees some. */
 static bool has_space(struct executor *s)
 {
 	if (!s->awaits_checkpoint && !budget_wants_flush(s->store, s->unflushed_bytes))
@@ -143,7 +143,8 @@ static void apply_from_log(struct executor *s, uint64_t to)
 		if (rc == 0)
 			settle(s, entries[i].index,
 			       entries[i].kind == RAFT_ENTRY_DATA && !is_mark(&entries[i]));
-		/* If it has replaced the secret of tickets, the other nodes have long switched. */
+		/* If an old entry has replaced the ticket secret, the other nodes already use the
+		 * new one, so switch at once (users_tickets.h). */
 		if (rc == 0 && s->group == META_GROUP &&
 		    executor_entry_is_older(&entries[i], USERS_TICKETS_SWITCH_MS * 1000))
 			users_ticket_switch(s->all->users);

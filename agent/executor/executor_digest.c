@@ -83,8 +83,8 @@ static void put_tables(struct executor *s, const struct executor_digest *d, bool
 	}
 }
 
-/* For agent/repair/crosscheck.h. It comes after the names, so that it covers all that were omitted.
- */
+/* Appends the fields for agent/repair/crosscheck.h. "meta_index" is read after the names were
+ * listed, so it covers the drop of every namespace that was omitted. */
 static void put_evidence(struct executor *s, const struct executor_digest *d, struct buf *b)
 {
 	uint64_t libraries = libraries_with_sqlite();

@@ -113,7 +113,7 @@ uint64_t executor_flush_if_due(struct executor *s)
 	uint64_t due = p.since_us + lazy_us(s, &p);
 	if ((s->unflushed_us != 0 || s->reads_wait) && due_us(s, &p) < due)
 		due = due_us(s, &p);
-	if (due < s->turn.until_us) /* it would take the writer from that transaction */
+	if (due < s->turn.until_us) /* a flush would take the writer from the turn's transaction */
 		due = s->turn.until_us;
 	if (!s->want_flush && p.rows < conf->flush_rows && now < due)
 		return due;

@@ -62,7 +62,7 @@ bool executor_drain_holds(const struct executor *s, const struct job *job)
 
 	if (d->serial == 0)
 		return false;
-	/* An earlier first step may belong to a transaction that is open already. */
+	/* A first step that arrived before the drain may belong to an open transaction. */
 	return d->closed || !has_transactions(s) ||
 	       (job->kind == JOB_SQL && job->sql.step == SQL_STEP_FIRST &&
 		job->arrived_us >= d->since_us);

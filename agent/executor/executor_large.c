@@ -21,7 +21,8 @@ void executor_large_begin(struct executor *s, struct batch *b)
 	s->pin_until_ms = 0;
 }
 
-/* The time that executing and proposing it has taken is not the majority's fault. */
+/* Restarts the request's timeout, so that the time spent executing and proposing it does not count
+ * as waiting for a majority. */
 static void extend_deadline(const struct executor *s, const struct batch *b)
 {
 	uint64_t until_ms = clock_mono_ms() + s->all->conf->request_ms;

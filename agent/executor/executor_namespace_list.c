@@ -203,8 +203,8 @@ static bool speculates(const struct executor *s)
 		(s->inflight && (s->inflight->next || s->inflight->index > s->applied)));
 }
 
-/* The incarnation is permanent, so it must be committed. On a leader whose own batches hide it
- * here, it is read after the last of them. */
+/* The incarnation is permanent, so only a committed value may be read. On a leader with speculative
+ * batches, it is read after the last of them is committed. */
 static void load_identity(struct executor *s)
 {
 	struct err e = {0};
@@ -214,7 +214,8 @@ static void load_identity(struct executor *s)
 		cannot_read(s, &e);
 }
 
-/* So is the level, which features_agreed also reports when the leader's own request is answered. */
+/* The feature level is permanent too, so only a committed value may be read. features_agreed also
+ * reports it, when the leader's own request to raise it is answered. */
 static void load_level(struct executor *s)
 {
 	struct err e = {0};

@@ -44,7 +44,8 @@ bool executor_options_are_current(const struct executor *s)
 
 void executor_options_loaded(struct executors *all, uint64_t version)
 {
-	/* A store that was rewound shows an older one, but the namespace list does not. */
+	/* A store that was rewound shows an older version. Ignore it, as the namespace list
+	 * does. */
 	if (version <= atomic_load(&all->options_version))
 		return;
 	atomic_store(&all->options_version, version);
@@ -75,8 +76,8 @@ static void ask(struct executor *s)
 	o->asked = true;
 	o->outdated = false;
 	atomic_store(&o->answer, 0);
-	/* The job has no service, which the routing of a failed read needs only before the job's
-	 * own deadline. So that stays 0. */
+	/* This job has no service. Routing a failed read uses the service only if the job's own
+	 * deadline_ms has not passed, so that field stays 0. */
 	o->question = (struct job){.ports = &ports,
 				   .next = JOB_TO_ANSWER,
 				   .read.deadline_ms = clock_mono_ms() + ASK_MS,

@@ -63,7 +63,7 @@ struct batch {
 	uint64_t term;
 	bool mark;
 	bool large;		/* it has several entries (executor_large.c) */
-	bool closes;		/* it is empty, which ends an abandoned large one */
+	bool closes;		/* an empty entry that ends an abandoned large batch */
 	struct job_list writes; /* included in the entry */
 	struct job_list others; /* saw the entry or an earlier state: answered with it */
 };
@@ -127,17 +127,20 @@ struct executor {
 
 	uint64_t commit;  /* as reported by the loop */
 	uint64_t applied; /* the store has all entries up to here, speculative ones included */
-	/* Group 0: the node's lists must not go back behind this entry when a repair rewinds. */
+	/* Group 0: when a repair rewinds the store, the node's in-memory copies of its tables are
+	 * not reloaded from entries before this index. */
 	uint64_t listed_at;
 	struct executor_timeline timeline;
 
 	struct job_list queue; /* writes and barriers, in order of arrival */
-	/* How many more writes complete the next entry, until its first has waited long enough:
-	 * only the last of them calls the executor. 0: each does. */
+	/* How many more writes the next entry waits for, until its first write has waited long
+	 * enough. Only the last of them wakes the executor. 0: every write does. */
 	atomic_uint lacks;
-	struct batch *proposing;  /* executed, its index is not known yet */
-	bool proposing_void;	  /* it was rolled back since */
-	bool answers_early;	  /* since the last proposal: an early answer, then no held one */
+	struct batch *proposing; /* executed, its index is not known yet */
+	bool proposing_void;	 /* it was rolled back since */
+	/* Since the last proposal, a step was answered early (transaction/early.h), and no later
+	 * answer had to wait for a batch. */
+	bool answers_early;
 	atomic_bool awaits_index; /* something waits until `proposing` has its index */
 	struct batch *inflight;	  /* proposed, sorted by index */
 	struct batch **inflight_last;
@@ -148,13 +151,15 @@ struct executor {
 	bool awaits_checkpoint;	   /* budget_awaits_checkpoint() */
 	uint64_t space_wait_us;	   /* no entry begins before: agent/store/run/budget.h */
 	bool fence; /* a barrier or large batch is in progress: nothing new until it is applied */
-	uint64_t late_ms; /* last check of their deadlines; 0: there is nothing to check */
+	/* Last check for late jobs (executor_late.c); 0: there are none to check. */
+	uint64_t late_ms;
 
 	struct executor_options options;
 	struct executor_drain drain;
 	bool want_probe;
 	struct executor_large large;
-	bool undecided; /* the next entry to apply is (agent/wal/decided.h) */
+	/* The next entry to apply is part of an incomplete request (agent/wal/decided.h). */
+	bool undecided;
 	struct executor_turn turn;
 	struct job_list reserving; /* those with AWAITS_RANGES */
 	struct job_list locked;	   /* wait for rows that open transactions have changed */
@@ -187,7 +192,8 @@ struct executor {
 	atomic_uint_fast64_t seen; /* executor_saw */
 	_Atomic enum executor_leader leader_state;
 	atomic_uint_fast64_t seen_before_start; /* executor_index_needed */
-	uint64_t recovery_until_ms;		/* from then on it is at most `commit` */
+	/* From then on seen_before_start is at most `commit`. */
+	uint64_t recovery_until_ms;
 	atomic_uint_fast64_t commit_shown;
 	atomic_uint_fast64_t replay_since_ms;  /* executor_is_replaying; 0: it is not */
 	atomic_uint_fast64_t undecided_commit; /* the last `commit` that left it `undecided` */
@@ -257,7 +263,7 @@ struct job *executor_give_up(struct executor *s, struct job_list *l);
 uint64_t executor_look_at_locks(struct executor *s);
 
 /* executor_turn.c */
-/* Gives a turn to the transaction of this job, if it has just paid for getting the writer back. */
+/* Starts a turn for this job's transaction, if the store has just had to reapply its changes. */
 void executor_turn_begin(struct executor *s, const struct job *job);
 /* Takes jobs out of the queue that must wait for the turn's end; or ends it, and queues them. */
 void executor_look_at_turn(struct executor *s);

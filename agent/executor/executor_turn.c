@@ -1,10 +1,10 @@
-/* Lets a large open transaction keep the writer for a while.
+/* Lets a large open transaction keep the writer connection for a while (its turn).
  *
- * Whenever another client has written, the store applies all that the transaction has written so
- * far again (transaction.h). If that happened at each of its statements, the time would grow with
- * the square of their number, and everybody would wait for it each time. So it keeps the writer for
- * as long as that took, and the others' requests for its namespace wait. They wait twice as long at
- * most, and the more it has written, the more statements it gets done in a turn.
+ * Whenever another client has written, the store must reapply all of the transaction's changes so
+ * far (transaction.h). If that happened at each of its statements, the time would grow with the
+ * square of their number, and all clients would wait each time. So the transaction keeps the writer
+ * for as long as reapplying took, and other requests for its namespace wait. That at most doubles
+ * their wait, and the more it has written, the more statements it can run in a turn.
  */
 #include "agent/executor/executor_state.h"
 
@@ -50,5 +50,5 @@ void executor_look_at_turn(struct executor *s)
 	if (s->turn.until_us == 0 || (clock_mono_us() < s->turn.until_us && keep_others_back(s)))
 		return;
 	executor_turn_end(s);
-	executor_flush_if_due(s); /* before the next turn puts it off again */
+	executor_flush_if_due(s); /* before the next turn postpones the flush again */
 }

@@ -15,7 +15,7 @@
 
 #define BATCH_MAX 512
 #define GATHER_US 1000
-#define HOT_ENTRIES 4 /* count as one of batches_inflight */
+#define HOT_ENTRIES 4 /* while is_hot(), batches_inflight is multiplied by this */
 
 static size_t batch_max(const struct executor *s)
 {
@@ -76,9 +76,9 @@ static bool may_log_ranges(const struct executor *s)
 	return executor_owes_ranges(s) && can_propose(s);
 }
 
-/* An entry costs all nodes much more than the rows in it. So the next one is to have as many
- * requests as are in progress; those that have waited for GATHER_US are not kept any longer. A
- * single caller never waits. */
+/* Returns when the next entry may begin. An entry costs all nodes much more than the rows in it, so
+ * it waits until as many writes are queued as are in flight, but only until the first has waited
+ * for GATHER_US. A single client never waits. */
 static uint64_t begins_us(const struct executor *s, size_t *ret_lacks)
 {
 	size_t enough = 0;
@@ -109,8 +109,8 @@ uint64_t executor_begins_us(const struct executor *s, size_t *ret_lacks)
 	return s->leader && can_begin(s) ? begins_us(s, ret_lacks) : UINT64_MAX;
 }
 
-/* A step need not wait for entries in progress. Nor for a flush, unless it may need one. Nothing
- * passes a barrier. */
+/* The next transaction step that can run now, or NULL. A step need not wait for entries in
+ * progress, nor for a pending flush unless it may need one itself. No job overtakes a barrier. */
 static struct job *next_step(const struct executor *s)
 {
 	if (!s->ready || s->stalled_until_ms != 0 || s->fence || s->taken_back)
@@ -214,10 +214,10 @@ static bool needs_leader(const struct executor *s, const struct job *job)
 		return true;
 	case SQL_STEP_FIRST:
 		return first_needs_leader(s, job);
-	case SQL_STEP_NEXT: /* it promises the latest commits */
+	case SQL_STEP_NEXT: /* a READ COMMITTED read must see the latest commits */
 		return job->sql.flags & SQL_PLAIN &&
 		       isolation_of(&job->sql) == ISOLATION_READ_COMMITTED;
-	case SQL_STEP_COMMIT: /* the answer that nothing was done */
+	case SQL_STEP_COMMIT: /* a failed COMMIT has no entry to prove leadership */
 		return job->request.status != 0;
 	default:
 		return false;
@@ -381,7 +381,8 @@ static void execute(struct executor *s, struct job_list *jobs)
 		return;
 	}
 	bool wrote = s->payload.len > 0;
-	/* Steps run in their order, so the last one that got the writer back still has it. */
+	/* Steps run in order, so the last one whose transaction was reapplied still has the
+	 * writer. */
 	for (size_t i = n; i-- > 0;)
 		executor_turn_begin(s, list[i]);
 	struct job_list later;
@@ -391,7 +392,7 @@ static void execute(struct executor *s, struct job_list *jobs)
 		s->want_flush |= r->awaits == AWAITS_FLUSH || r->awaits == AWAITS_SPACE;
 		if (r->awaits == AWAITS_SPACE)
 			s->space_wait_us = clock_mono_us() + BUDGET_WAIT_MS * 1000;
-		/* It leaves the executor, and others must not queue behind it meanwhile. */
+		/* The job leaves the executor for now, and must not block other lock waiters. */
 		if (r->awaits == AWAITS_PREPARATION)
 			store_wait_end(s->store, &list[i]->request);
 		if (r->awaits == AWAITS_RANGES)

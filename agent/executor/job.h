@@ -115,10 +115,11 @@ struct job {
 	/* The request before its per-user tables were resolved (agent/request/per_user/route.h). */
 	struct sql_request asked;
 	struct {
-		struct buf body;       /* `sql` may point into it */
-		uint32_t empty_tables; /* a bit for each that is newer than its snapshot */
-		/* It has moved to a user shard, and its answer gives this position instead of the
-		 * shard's. Group 0: it has not. */
+		struct buf body; /* `sql` may point into it */
+		/* A bit for each table that is read as empty, being newer than the snapshot. */
+		uint32_t empty_tables;
+		/* If the request was redirected to a user shard, its response has this position
+		 * instead of the shard's. parent_group 0: it was not redirected. */
 		uint32_t parent_group;
 		uint64_t parent_index;
 	} per_user;
@@ -127,11 +128,11 @@ struct job {
 	/* At a replica (agent/request/offline/offline.h): */
 	struct {
 		bool may_queue;
-		bool passed;	/* a backlog has no use for it */
+		bool passed;	/* the offline queue has declined it, so it is routed normally */
 		bool returned;	/* forwarding it has failed, */
 		bool forwarded; /* … and it may have been executed */
 		bool writes;
-		bool queued; /* for the answer */
+		bool queued; /* the write is in the offline queue; the response says so */
 	} offline;
 	void (*on_end)(void *watcher); /* job_watch() */
 	void *watcher;

@@ -31,7 +31,7 @@ extern const char *const announced_keys[ANNOUNCED_SETTINGS];
 struct announced_fitness {
 	uint32_t wait_ms;	    /* the longest recent wait for its disk */
 	uint32_t rank;		    /* enum fitness, apart from the state of its copies */
-	uint64_t damaged, unusable; /* a bit for each group in which it has such a copy */
+	uint64_t damaged, unusable; /* a bit for each group with a damaged or unusable copy */
 };
 
 struct announcement {

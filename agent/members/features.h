@@ -124,9 +124,9 @@ struct features;
 
 /* Does every member understand it? Once true, it stays true. One atomic read. */
 bool features_on(const struct features *f, enum feature feature);
-/* The error for who needs a feature that is not on. ERR_UNSUPPORTED: the text names a member whose
- * program is too old; ERR_BUSY: the members have not all met yet. `what` they are: "file systems".
- * Any thread. */
+/* Sets the error for a request that needs a feature that is not on. ERR_UNSUPPORTED: the text names
+ * a member whose program is too old; ERR_BUSY: not all members have connected yet. `what` names the
+ * feature in the plural: "file systems". Any thread. */
 int features_missing(struct features *f, enum feature feature, const char *what, struct err *e);
 /* The level that enables a feature. */
 unsigned features_level_of(enum feature feature);

@@ -151,7 +151,8 @@ bool identity_save(struct identity *id)
 	if (!id->conf->dir[0] || !(data_has_changed(id) || changed || !id->saved))
 		return changed;
 	id->saved = identity_files_write(id->conf, &id->label, &e) == 0;
-	/* A token that is not announced from the start might be missing from the row. */
+	/* If the label cannot be saved, stop being a founder: a token that is announced only later
+	 * might be missing from group 0's row of founders. */
 	id->label.founder &= id->saved;
 	pthread_mutex_lock(&id->lock);
 	id->founder = id->label.founder ? id->label.token : 0;

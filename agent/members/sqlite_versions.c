@@ -13,7 +13,7 @@
 struct member_version {
 	uint32_t id;
 	struct sqlite_library recorded; /* in group 0 */
-	struct sqlite_library latest;	/* that, or what the member has said since it changed */
+	struct sqlite_library latest;	/* the same, or a later announcement by the member */
 };
 
 struct used {
@@ -69,7 +69,8 @@ static struct member_version *known_of(struct sqlite_versions *v, uint32_t id)
 	return &v->known[v->known_n++];
 }
 
-/* The same for a construct. The first one of each version stands for all. */
+/* Finds or adds the record for a construct; NULL: the table is full. Constructs that need the same
+ * version and options share the record of the first one. */
 static struct used *used_of(struct sqlite_versions *v, const struct sqlite_need *need)
 {
 	for (struct used *u = v->used; u < v->used + v->used_n; u++)

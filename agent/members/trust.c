@@ -199,7 +199,8 @@ static void say_hosts(const struct trust *t, struct cert_request *r, struct memb
 	}
 }
 
-/* What this node signs gets the further names of its own certificate. ret_names: CERT_NAMES_MAX. */
+/* Certificates that this node signs inherit the additional names in its own certificate. ret_names
+ * has CERT_NAMES_MAX bytes. */
 static void inherit_names(const struct trust *t, struct cert_request *r, char *ret_names)
 {
 	char pem[CERT_CHAIN_MAX];
@@ -320,7 +321,8 @@ static int open_hub(struct trust **ret_trust, struct hub **ret_hub,
 		.trust_ctx = t,
 		.silence_ms = conf->silence_ms,
 		.links_max = conf->connections,
-		/* Whoever reads a request or an acknowledgement does what follows from it. */
+		/* The thread that reads a request or an acknowledgement also runs the resulting
+		 * work (common/strand.h). */
 		.readers = READERS,
 		.input_begins = strand_gather,
 		.input_ended = strand_help,

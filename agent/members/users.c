@@ -79,7 +79,8 @@ static int add_user(struct users_content *c, const struct value *v)
 	if (c->rows_n == USERS_MAX)
 		return 0;
 	row.login.role = roles_parse(v[2].s, &known);
-	if (row.login.role == LINK_ROLE_PROXY) /* its password has raced with the change of role */
+	/* A proxy has no password; this row comes from a race with a change of role. */
+	if (row.login.role == LINK_ROLE_PROXY)
 		return 0;
 	if (!known || !copy_name(row.login.account, sizeof row.login.account, &v[1]) ||
 	    !users_take_secret(&row, v[3].s))

@@ -217,7 +217,8 @@ int login_hash(struct slice password, uint8_t *ret_secret, struct err *e)
 	return 0;
 }
 
-/* No login could offer both: each needs the client to switch to its plugin. */
+/* Whether both hashes are imported, from different MySQL plugins. No login could accept both
+ * passwords, since each needs the client to switch to its plugin. */
 static bool are_of_two_plugins(const uint8_t *a, const uint8_t *b)
 {
 	return a[0] == LOGIN_SECRET_IMPORTED && b[0] == LOGIN_SECRET_IMPORTED && a[53] != b[53];

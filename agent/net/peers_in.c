@@ -172,7 +172,8 @@ static void in_closed(void *ctx, struct link *l, const struct err *why)
 		peer->heard_on = NULL;
 	bool down = peer && !peer->fast.up;
 	pthread_mutex_unlock(&p->lock);
-	/* A dead leader's last messages may have arrived after the first report, and undone it. */
+	/* Report the peer as down again: a dead leader's last messages may have arrived after the
+	 * first report, and made it seem alive. */
 	if (down)
 		p->ev.down(p->ev.ctx, link_peer(l)->node_id);
 }

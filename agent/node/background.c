@@ -20,13 +20,14 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-/* Each checkpoint writes a page that changes often once: so not too often, but before SQLite's WAL
- * grows large, since it is read completely when the file is opened. */
+/* Checkpoints are rare, since each writes a frequently changed page only once. But they must come
+ * before SQLite's WAL grows large, since that is read completely when the file is opened. */
 #define CHECKPOINT_MS 10000
 #define CHECKPOINT_BYTES (256u << 20)
 #define CHECKPOINT_RESTART_BYTES CHECKPOINT_BYTES
 #define ROUND_US 1000000u
-/* While SQLite's WAL grows. A second's worth at once would stall the log's syncs. */
+/* Interval for writing SQLite's WAL out to the disk while it grows. A second's worth at once would
+ * stall the log's syncs. */
 #define WRITE_OUT_US 20000u
 #define ALONE_US 50000u /* until a recovered node has reported it is alone (registration.h) */
 /* A new cluster agrees on its feature level at once, since its first tables are made soon. */
@@ -142,7 +143,8 @@ static uint64_t return_space(struct background *b)
 	return b->return_us;
 }
 
-/* When the members' matters are looked at again: with each round, or before. */
+/* When to wake next: at the next round, or sooner while a node that has just started waits for the
+ * feature level to be raised. */
 static uint64_t soon(const struct background *b, uint64_t begun_us, uint64_t now_us,
 		     uint64_t round_us)
 {

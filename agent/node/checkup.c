@@ -23,7 +23,7 @@
 #define SLOW_ROUNDS 3u			    /* a single stall does not make a slow disk */
 #define BEHIND_ENTRIES 1000u		    /* the limit that `drover status` uses */
 #define BEHIND_ROUNDS 3u
-#define STUCK_MS 30000u /* for which a committed entry has not arrived */
+#define STUCK_MS 30000u /* a node is behind if a committed entry has not arrived for this long */
 #define FULL_SOON_S 86400u
 #define ENDING_ROUNDS 5u
 #define UNHEARD_MS 3000u	    /* each peer is pinged every second */
@@ -73,7 +73,8 @@ static void look_at_room(struct checkup *c)
 	atomic_store(&svc->disk_full_s, full_s);
 	if (!wal_disk_tight(svc->wal) || !wal_takes(svc->wal))
 		problem_gone(svc->problems, PROBLEM_DISK_TIGHT, 0);
-	/* Not by `bytes`: that could report a full disk before the node rejects writes. */
+	/* Ask the log: a test of `bytes` could report a full disk while writes are still
+	 * accepted. */
 	if (!wal_takes(svc->wal)) {
 		problem_found(
 			svc->problems, PROBLEM_DISK_FULL, 0, 0,

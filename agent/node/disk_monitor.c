@@ -40,7 +40,8 @@ static void *run_probes(void *ctx)
 
 	snprintf(path, sizeof path, "%s/disk-probe", n->service.conf->data);
 	for (;;) {
-		/* If the mount hangs, this thread should block in it before a request's does. */
+		/* If the mount hangs, this thread should block on it before a request's thread
+		 * does. */
 		disk_wait_statvfs(n->service.conf->data, &ignored);
 		uint64_t idle_ms = clock_elapsed(disk_faults_synced_ms(), clock_mono_ms());
 		if (idle_ms >= PROBE_MS) {

@@ -22,7 +22,8 @@
 #define RETURN_MS 1000			/* to return log and WALs, before the reserve is used */
 #define RESERVE_AGAIN_MS 600000		/* after a failure to make it despite free space */
 
-/* They depend on the size of the disk, which may change. All but the first are usable space. */
+/* Limits that depend on the disk's size, which may change. scarce_bytes and tight_bytes are
+ * thresholds of usable space (disk_watch.h). */
 struct disk_limits {
 	int64_t reserve_bytes;
 	int64_t scarce_bytes, tight_bytes;
@@ -211,7 +212,8 @@ static void look(struct disk_watcher *w)
 	w->budget->owed_bytes = owed_bytes(svc);
 	follow_tight(w, &l);
 	int64_t left = free_bytes(svc);
-	/* Or the log would take the space that a checkpoint needs before it can return any. */
+	/* Subtract what checkpoints will add to the database files, or the log could take the space
+	 * that a checkpoint needs before it can free any. */
 	follow_low(w, left > w->budget->owed_bytes ? left - w->budget->owed_bytes : 0);
 	publish(w, &l, left);
 	if (left >= BALLAST_ROOM_BYTES && disk_reserve_held(dir, BALLAST) == 0)

@@ -12,7 +12,8 @@
 #include <string.h>
 
 #define ANSWER_MS 5000
-#define ANSWER_GOOD_MS 30000 /* for a replica's answer; then its source knows (agent/stream) */
+/* How long a replica's answer is used. After that, its source knows its level (agent/stream). */
+#define ANSWER_GOOD_MS 30000
 #define ASK_AGAIN_MS 2500 /* for a replica that holds the level back: it may be upgraded by now */
 #define WRITE_AGAIN_MS 5000
 

@@ -63,7 +63,8 @@ void log_repair_step(struct log_repair *r, struct node *n)
 		"%s", damage.why.text);
 	if (!repairs)
 		return;
-	for (uint32_t g = 0; *svc->stopping && g < svc->groups_n; g++) /* they hold the log */
+	/* Snapshot copies prevent compaction, so discard them if the node is stopping. */
+	for (uint32_t g = 0; *svc->stopping && g < svc->groups_n; g++)
 		snapshot_source_discard(snapshots_source(svc->snapshots), g);
 	wal_seal_damaged(svc->wal);
 	wal_writer_kick(n->writer);

@@ -29,8 +29,8 @@ struct log_repair {
 
 /* Call it about once a second. The compaction itself is done by compact.h. */
 void log_repair_step(struct log_repair *r, struct node *n);
-/* For the thread that stops the node, which could not start with that log by itself. The repair
- * then waits for no backup or snapshot. */
+/* At shutdown: waits a bounded time for the repair of a damaged log, with which the node could not
+ * start again by itself. The repair then waits for no backup or snapshot. */
 void log_repair_await(struct node *n);
 
 #endif

@@ -67,7 +67,7 @@ static void record(const struct watch_round *r, const struct member_row *row,
 	snprintf(l.member, sizeof l.member, "%s", row->name);
 	buf_init(&text, LINE_BYTES);
 	event_line_print_liveness(&l, &text);
-	/* Both ends of an absence have one level, so that no log has only the first. */
+	/* An absence and its end have the same level, so that no log shows only the absence. */
 	event_log(LOG_WARN, &l, "%s", buf_str(&text));
 	buf_done(&text);
 }
@@ -112,7 +112,7 @@ static enum liveness liveness_of_replica(const struct watch_round *r, const stru
 
 	if (atomic_exchange(&m->responded, false) || has_source(r, row->id))
 		return LIVENESS_BACK;
-	/* A request that cannot be sent is one without a response. */
+	/* A request that cannot be sent counts as unanswered. */
 	if (m->missed % 2 == 0 && (m->seen || m->missed < patience[LIVENESS_NEVER_HEARD]))
 		neighbours_call(r->service->neighbours, row, RPC_STATUS, slice_str(""), PROBE_MS,
 				on_response, m, &e);

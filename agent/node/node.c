@@ -327,7 +327,8 @@ static int open_knowledge(struct node *n, struct err *e)
 		rc = err_set(e, ERR_NOMEM, "no memory for the node");
 	if (rc < 0)
 		return rc;
-	/* First of all that reads what was stored: data of a later version stay as they are. */
+	/* These come before anything else reads the data directory, so that the data of a later
+	 * version are refused unchanged. */
 	rc = identity_new(&n->identity, conf, svc->env, e);
 	const struct features_options features = {conf, svc->env, svc->members, svc->problems,
 						  n->identity};

@@ -9,8 +9,8 @@
  *        -> loop: commit -> executor: answer
  *   call -> service -> loop: confirm -> (executor: wait, flush) -> pool: read, answer
  *
- * This struct is private to agent/node/; only main.c and the simulator are above it. The rooms
- * below get what they need as arguments or as ports (ports.c), never the whole node.
+ * This struct is private to agent/node/; only main.c and the simulator are above it. The subsystems
+ * below get what they need as arguments or callbacks (ports.c), never the whole node.
  */
 #ifndef DROVER_AGENT_NODE_NODE_H
 #define DROVER_AGENT_NODE_NODE_H
@@ -27,7 +27,7 @@ struct live_stats;
 
 struct node {
 	struct environment env;
-	struct service service; /* what requests are served from: all rooms below */
+	struct service service; /* the subsystems that serve requests */
 	struct executors executors;
 	struct identity *identity;
 	struct wal_writer *writer;

@@ -190,8 +190,9 @@ static void fatal(void *ctx, const struct err *e)
 	agent_fatal("stream", e);
 }
 
-/* A source that has just started may be behind in group 0 only. A namespace that was fetched in
- * doubt would stay here for ever, without its later entries. */
+/* Whether to fetch this namespace of a snapshot. Fails if its name is not known yet, as when a
+ * source that has just started is behind in group 0 only. If it were fetched anyway, an excluded
+ * namespace would stay here for ever, without its later entries. */
 static int wants(void *ctx, uint64_t ns, struct err *e)
 {
 	struct node *n = ctx;

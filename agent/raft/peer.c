@@ -162,7 +162,7 @@ void raft_peer_sent(const struct raft *r, struct raft_peer *p, const struct raft
 	uint64_t last = ev->index + ev->count;
 	bool is_void = p->sent_void;
 
-	/* After a member left and came back, this may be about an append to the earlier one. */
+	/* If the member was removed and added again, this may report an append from before that. */
 	if (!p->sent_awaited || ev->index != p->sent_prev || ev->count > p->sent_count) {
 		MARK(sent_of_a_former_member);
 		return;

@@ -128,7 +128,7 @@ struct raft_read {
 struct raft_vote_owed {
 	raft_id to;
 	uint64_t campaign;
-	bool complete; /* its log is */
+	bool complete; /* the candidate's log is at least as up to date as ours */
 };
 
 struct raft {

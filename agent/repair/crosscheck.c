@@ -10,8 +10,8 @@
 
 #define CALL_MS 3000
 #define AGAIN_MS 200
-#define BARRIER_MS 2000	    /* before a request, */
-#define BARRIER_TURN_MS 500 /* and more by the node's id, so that one barrier serves all */
+#define BARRIER_MS 2000	    /* delay before requesting a barrier */
+#define BARRIER_TURN_MS 500 /* further delay by node id, so that one barrier serves all nodes */
 #define PAUSE_FIRST_MS 60000
 #define PAUSE_MAX_MS 3600000
 

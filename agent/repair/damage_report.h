@@ -1,8 +1,8 @@
 /* Tells people about this node's damaged copies: as problems, and once each in the log.
  *
  * The problem is `diverged` for a copy that differs and `damaged` for any other. Both take the node
- * out of load balancers. If no other voter is fitter, that would take out all, so it is then
- * `data_suspect`.
+ * out of load balancers. If no other voter is fitter, that would leave them without any node, so
+ * the problem is then `data_suspect`.
  *
  * Threads: the repair's.
  */

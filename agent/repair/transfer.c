@@ -97,7 +97,8 @@ static int no_source(const struct repair_transfer *t, unsigned intact_n, struct 
 	return code == ERR_STALE ? code : (e->code = intact_n ? ERR_REFUSED : ERR_NOT_FOUND);
 }
 
-/* Otherwise its copy may stem from the one that is in question. */
+/* Whether the probed voter's copy has agreed with all voters since it was last copied. If not, it
+ * may have been copied from the one that is in question. */
 static bool has_agreed(struct member_call *probe)
 {
 	json_t *response = member_call_response(probe);
@@ -142,7 +143,8 @@ static uint32_t piece_pages(const struct repair_transfer *t, uint32_t before)
 	return t->pages - before < most ? t->pages - before : most;
 }
 
-/* Pieces take the calls in turn, and are written in order. */
+/* The call for the piece that begins after `before` pages. Pieces use the calls round-robin, and
+ * are written in order. */
 static struct member_call *call_for(struct repair_transfer *t, uint32_t before)
 {
 	return &t->reads[before / (REPAIR_READ_BYTES_MAX / t->format.page_bytes) % TRANSFER_WINDOW];

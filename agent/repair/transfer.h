@@ -24,7 +24,8 @@ struct transfer_goal {
 	uint32_t group;
 	uint64_t ns;
 	uint32_t from; /* an admin's choice; 0: any intact voter */
-	/* The source may be the one that is wrong, unless a majority of the voters is intact. */
+	/* Requires a majority of intact voters, since otherwise the source's copy may be the wrong
+	 * one. */
 	bool needs_majority;
 	bool seems_intact;		 /* it is replaced only because an admin asks */
 	char why[DAMAGE_TEXT_MAX + 128]; /* for the quarantine's record */

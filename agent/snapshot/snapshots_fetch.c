@@ -43,8 +43,8 @@ void fetch_offered(struct snapshots *s, uint32_t group, uint32_t from, uint64_t 
 		MARK(snapshot_offered_by_another);
 	f->from = from;
 	f->leader_term = term;
-	/* A new leader may have applied less than the old one had compacted, and need this node to
-	 * commit more. */
+	/* Accept an older snapshot: a new leader may have applied less than the old one had
+	 * compacted, and may need this node before it can commit more. */
 	if (f->state == FETCHING)
 		snapshot_sink_accept(f->sink, min_index);
 	/* Without space the log could not be restarted after the snapshot. */

@@ -27,7 +27,8 @@ struct make {
 	void (*made)(void *ctx, const struct snapshot_made *m, const struct err *e);
 	void *ctx;
 	uint64_t since_ms;
-	uint64_t need; /* answered by the copy of this pin or a later one */
+	/* The first pin (by pinned_n) whose copy is recent enough for this request. */
+	uint64_t need;
 };
 
 struct snapshot_group {

@@ -212,7 +212,7 @@ static int move_data(const char *why, struct err *e)
 		rc = move_part("log", dir, e);
 	while (rc == 0 && (rc = d->list(d->ctx, conf->data, find_part, name, e)) == 1)
 		rc = move_part(name, dir, e);
-	/* With one of these, an empty log would mean that the node has never voted. */
+	/* With `founding` or `joining`, an empty log would mean that the node has never voted. */
 	if (rc == 0)
 		rc = flag_file_remove(conf, d, "founding", e);
 	if (rc == 0)

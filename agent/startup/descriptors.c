@@ -10,7 +10,7 @@
 /* For eventfds, the log's files, the internals of NNG and libmicrohttpd, and files that are open
  * only briefly. */
 #define OWN 72u
-/* The link's own and NNG's for the same socket; with TLS only that. */
+/* Descriptors per link: its own, and NNG's for the same socket. With TLS it has only NNG's. */
 #define A_LINK 2u
 /* Two links each way, and two for forwarded requests. */
 #define A_PEER 8u
@@ -18,7 +18,7 @@
 /* group.db, and three files for each of the writer's two namespaces. */
 #define A_GROUP 9u
 #define A_READER 4u	   /* two namespaces, each a database and its WAL */
-#define A_LOOP 2u	   /* of MySQL, besides its reader; OWN includes the first */
+#define A_LOOP 2u	   /* per MySQL loop, besides its reader; OWN includes the first loop */
 #define PROCESSORS_MAX 32u /* that get threads by default */
 #define DATABASES_LEAST 32u
 #define CLIENTS_LEAST 32u

@@ -10,7 +10,7 @@
 
 #define ASK_MS 4000 /* less than the timeout in scripts/container/Dockerfile */
 
-/* Where this machine reaches a listening address: one that stands for all is none to connect to. */
+/* The address at which to connect to a local listener: a wildcard address becomes loopback. */
 static void reachable(const char *listen, char ret_address[CONF_ADDRESS_MAX])
 {
 	const char *host = listen[0] == '[' ? "[::1]" : "127.0.0.1";
@@ -76,7 +76,7 @@ static int ask(const struct agent_conf *conf, struct buf *ret_status, struct err
 	return rc;
 }
 
-/* Prints the agent's own judgement, and the problem behind it. */
+/* Prints the health that the agent reports, and its worst problem. Returns whether it is ready. */
 static bool tell(const struct agent_conf *conf, const json_t *status)
 {
 	const json_t *health = json_object_get(status, "health");

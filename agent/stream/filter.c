@@ -133,7 +133,8 @@ static void one(struct filtering *f, const struct record *rec, struct slice item
 		f->left_out = true;
 }
 
-/* A part stays even if nothing else is left of it, or its transaction would seem abandoned. */
+/* Writes the entry's head. An entry that is one part of a large transaction is sent even if all its
+ * content is filtered out, or the transaction would seem abandoned. */
 static void put_head(struct filtering *f)
 {
 	struct record_head head = f->it.head;

@@ -45,7 +45,7 @@ struct filter_rule {
 	uint64_t (*client)(void *ctx, uint64_t client);
 	const char *user;     /* the only account whose name passes; NULL: all */
 	bool keeps_positions; /* a transaction that is left out stays as an empty one */
-	bool has_events;      /* those of the tables that pass are sent (table_event.h) */
+	bool has_events;      /* send the events of the tables that pass (table_event.h) */
 	void *ctx;
 };
 

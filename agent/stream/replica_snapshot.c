@@ -145,7 +145,7 @@ static void installed(struct replica *r, uint32_t group)
 		replica_subscribe(r, group);
 }
 
-/* Apart from a request whose last parts have not arrived. */
+/* Whether all synced entries are applied, except a request whose last parts have not arrived. */
 static bool has_applied_all(struct replica *r, uint32_t group)
 {
 	const struct follow *f = &r->groups[group];

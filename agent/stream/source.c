@@ -454,8 +454,8 @@ static void wait(struct stream_source *s, uint64_t wake_us)
 			until = s->served_us + pace_us(s);
 		if (until <= now_us)
 			return;
-		/* Sleep without the condition, so that a busy loop does not wake this thread for
-		 * every commit. */
+		/* Sleep instead of waiting on the condition variable, so that frequent commits do
+		 * not each wake this thread. */
 		if (s->kicked) {
 			pthread_mutex_unlock(&s->lock);
 			struct timespec pause = {0, (long)(until - now_us) * 1000};

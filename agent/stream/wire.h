@@ -63,8 +63,8 @@ struct stream_subscribe {
 	bool compress;
 	unsigned understands; /* feature level of the replica's program (common/version.h) */
 	struct stream_filter filter;
-	/* Of the replica's data. Sent only if there is one; then its cluster has no older sources.
-	 */
+	/* Of the replica's data. Sent only if it has one, which implies that no source in its
+	 * cluster is too old to read this field. */
 	struct incarnation incarnation;
 };
 

@@ -5,13 +5,14 @@
 #include <string.h>
 
 #define PAGE DISK_PAST_CACHE_BYTES
-/* After a large append: the next may be the rest of its batch, and changing over costs a read. */
+/* Appends that still use the page cache after a large one: the next may be the rest of its batch,
+ * and switching to direct I/O costs a read. */
 #define CACHED_AFTER_LARGE 4
 
 bool append_init(struct wal_appender *a, const struct disk *disk)
 {
 	*a = (struct wal_appender){.disk = disk};
-	/* A page before, one behind, and one to align them. */
+	/* Three extra pages: for a partial first page, a partial last page, and alignment. */
 	if (disk->past_cache)
 		a->memory = malloc(APPEND_SMALL_BYTES + 3 * PAGE);
 	return a->memory || !disk->past_cache;
@@ -83,7 +84,7 @@ int append_write(struct wal_appender *a, const struct iovec *iov, int iov_n, uin
 				*e = why;
 			return rc;
 		}
-		/* The file system cannot do it, or wants larger pages; nothing was written. */
+		/* Direct I/O is unsupported, or needs a larger alignment; nothing was written. */
 		append_done(a);
 	}
 	through_cache(a);

@@ -97,7 +97,7 @@ static int put_bare(struct wal *w, enum frame_kind kind, struct err *e)
 /* Flushes and syncs the current segment; later frames record this. */
 static int sync_file(struct wal *w, struct err *e)
 {
-	uint64_t began = clock_mono_us(); /* a slow disk may already hold up the write */
+	uint64_t began = clock_mono_us(); /* time the write too, since a slow disk may block it */
 	int rc = segment_flush(&w->out, e);
 
 	if (rc)

@@ -41,7 +41,7 @@ static void parse_nodes(struct slice copies, uint32_t *ret_nodes)
 
 static int add_row(struct chunk_scan *s, uint64_t volume, const struct value *row, struct err *e)
 {
-	/* A row of length 0 only blocks an id. */
+	/* A row of length 0 has no contents; it only keeps its id from being used. */
 	if (!volume || row[LENGTH].type != VALUE_INT || row[LENGTH].i <= 0 ||
 	    row[LENGTH].i > CHUNK_BYTES_MAX)
 		return 0;

@@ -11,16 +11,17 @@
 struct cut_request {
 	uint32_t group;
 	struct tx_position position;
-	bool before;	      /* without what the position names */
+	bool before;	      /* stop before the position instead of after it */
 	uint64_t incarnation; /* 0: the latest */
 };
 
 struct cut {
 	const struct inventory_base *base;
-	/* Transactions are included up to number `tx` of entry `seq`, which may be none or all. One
-	 * in several entries takes effect only with the last. */
+	/* Transactions are included up to number `tx` of entry `seq`, which may be none or all of
+	 * that entry's. A transaction that spans several entries takes effect only with its last
+	 * entry. */
 	uint64_t seq, tx;
-	uint64_t first;	    /* the first entry of what the position names */
+	uint64_t first;	    /* the first entry of the transaction or entry at the position */
 	uint64_t namespace; /* of the position's entry; 0: none */
 	uint64_t time_us;   /* the corresponding time, for other groups */
 };

@@ -84,7 +84,7 @@ static bool is_included(struct extraction *x, struct tx_position p, uint64_t sta
 	return earlier;
 }
 
-/* Whether the end names exactly this included transaction. */
+/* Whether this included transaction is exactly at the requested position or time. */
 static bool is_named(const struct extraction *x, struct tx_position p, uint64_t stamp_us)
 {
 	if (x->o->before)
@@ -346,7 +346,8 @@ static int start_at_position(struct extraction *x, struct err *e)
 		return rc;
 	x->base = x->cut.base;
 	x->range = inventory_range_of(x->inventory, x->base);
-	/* The latest list has that namespace whatever the clocks were. */
+	/* With a namespace id, use the latest group 0: it lists that namespace even if a clock was
+	 * wrong. */
 	x->until_us = o->namespace_id ? 0 : x->cut.time_us;
 	if ((rc = extract_group(x, META_GROUP, e)) || (rc = check_group(x, q.group, e)))
 		return rc;

@@ -14,7 +14,8 @@
 
 #define VERIFY_TRIES 5
 
-/* The copy of the state is as good as the state itself for a time that it covers. */
+/* Loads the inventory. If the state is missing or damaged, uses `state-copy` instead, provided that
+ * it covers until_us. */
 static int load(struct repository *r, struct inventory *v, uint64_t until_us, struct err *e)
 {
 	struct state_version version;

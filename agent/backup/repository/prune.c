@@ -16,7 +16,7 @@ struct prune {
 	size_t bases_n;
 	struct retained_epoch {
 		uint64_t epoch, id;
-		uint64_t unseen; /* references that its epoch must still show */
+		uint64_t unseen; /* chunks of the base copy not yet found in its epoch's refs/ */
 	} bases[INVENTORY_BASES_MAX], *reading;
 	struct name_set *settled; /* chunks that are needed, or already deleted */
 	pthread_mutex_t lock;

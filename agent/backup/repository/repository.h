@@ -62,7 +62,7 @@ int repository_get_json(struct repository *r, const char *name, json_t **ret_jso
 
 /* Returns 1 if there is an object below the prefix, else 0 or an error. */
 int repository_has_any(struct repository *r, const char *prefix, struct err *e);
-/* Whether the error means that the repository is at fault, and not the way to it. */
+/* Whether the error means missing or damaged data, rather than a failure to access the store. */
 static inline bool repository_is_damage(int rc)
 {
 	return rc == ERR_NOT_FOUND || rc == ERR_CORRUPT;
