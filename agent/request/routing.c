@@ -38,8 +38,8 @@ static bool admit_reader(struct job *job)
 	return true;
 }
 
-/* The group may then be handed over (agent/consensus/balancer.h), and a job that waits in the
- * executor would be left behind. */
+/* Is this node the leader, but still replaying its log? The group may then be handed over
+ * (agent/consensus/balancer.h), and a job that waits in the executor would be left behind. */
 static bool leads_but_replays(const struct job *job)
 {
 	struct core_view v;
@@ -282,8 +282,8 @@ static void route_snapshot(struct job *job)
 		}
 	}
 	if (first) {
-		/* Otherwise its session would take it at the leader, and lose it at the next move.
-		 */
+		/* Retry here during an election. Otherwise the session would take its snapshot at
+		 * the leader, and lose it at the next change of leader. */
 		if (job->local)
 			job->read.retry_until_ms =
 				clock_mono_ms() + job->service->conf->election_ms;

@@ -118,7 +118,7 @@ static int decode(struct job *job, struct err *e)
 		job->request.user = job_user(job);
 		sql_request_copy_replay(&job->sql, &(struct sql_request){0});
 	}
-	/* It goes into the log, so a client's own value never counts. */
+	/* sql.user goes into the log, so a value that the client has sent is never trusted. */
 	if (job_role(job) != LINK_ROLE_NODE)
 		job->sql.user = slice_str(features_on(job->service->features, FEATURE_OPERATIONS)
 						  ? job_user(job)

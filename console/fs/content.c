@@ -86,13 +86,13 @@ void content_free(struct fs_content *c)
 	content_unref(c);
 }
 
-/* --- chunks that nobody will name --- */
+/* --- stored chunks that no file will refer to --- */
 
 static void on_given_up(void *ctx, int status, const struct fs_reply *replies, size_t n,
 			const struct err *why)
 {
 	(void)ctx, (void)status, (void)replies, (void)n, (void)why;
-	/* If it failed, they are collected after the session's end. */
+	/* If the request failed, the chunks are collected after the session has ended. */
 }
 
 void content_send_given_up(struct fs_content *c)
@@ -203,7 +203,7 @@ int content_start_load(struct fs_content *c, const struct fs_piece *piece, uint6
 	}
 	bool asks = content_any_late(c);
 	pthread_mutex_unlock(&c->lock);
-	/* So that a node which answers again is used again. */
+	/* Poll the nodes, so that one that was late is used again once it responds. */
 	if (asks)
 		content_nodes_refresh(c);
 	return content_job_start(job, e);

@@ -57,7 +57,7 @@ enum step {
 	STEP_FAIL,
 };
 
-/* A cluster with fewer nodes than copies keeps as many as it can; others follow when it grows. */
+/* A cluster with fewer nodes than copies stores one per node; the rest follow when it grows. */
 static unsigned copies_wanted(const struct fs_content *c)
 {
 	unsigned members = (unsigned)__builtin_popcountll(content_members(c));
@@ -284,7 +284,7 @@ static void begin(struct content_job *job)
 
 /* --- answers --- */
 
-/* Would this node say the same again? */
+/* Would a retry at the same node fail in the same way? */
 static bool is_final(int status)
 {
 	return status == ERR_NOT_FOUND || status == ERR_CORRUPT || status == ERR_AUTH ||
@@ -376,7 +376,7 @@ static bool is_due(struct content_job *job, uint64_t now_us)
 	return late || now_us >= job->end_us;
 }
 
-/* Goes on with those that are due, or with all. */
+/* Continues the running jobs that are due, or with `all` every running job. */
 static void look_at_jobs(struct fs_content *c, bool all)
 {
 	struct content_job *due[CONTENT_STORES_MAX + CONTENT_LOADS_MAX];

@@ -176,7 +176,7 @@ int content_nodes_find(struct fs_content *c, struct err *e)
 	int rc;
 
 	buf_init(&body, CONTENT_STATUS_BYTES_MAX);
-	/* One that is down may be asked first, while others are still being connected to. */
+	/* Retry: a node that is down may be asked first, while the others are still connecting. */
 	for (unsigned tries = 0;; tries++) {
 		buf_clear(&body);
 		rc = client_rpc(c->client, 0, RPC_STATUS, slice_str(""), ASK_MS, &body, e);

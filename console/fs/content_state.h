@@ -5,9 +5,9 @@
  * content_nodes.c finds the nodes and their space, content.c is the interface.
  *
  * One lock guards everything. It is not held while requests are started or `done` is called. All
- * callbacks of the network enter the content before they use the volume (content_enter);
- * content_free waits for those inside, and later ones find the door closed. So it need not wait for
- * nodes that do not answer. References keep the memory until the last of their requests has ended.
+ * network callbacks call content_enter before they use the volume. content_free waits for those
+ * that have entered, and later calls of content_enter fail. So it need not wait for nodes that do
+ * not answer. Reference counts keep the memory until the last request has ended.
  */
 #ifndef DROVER_CONSOLE_FS_CONTENT_STATE_H
 #define DROVER_CONSOLE_FS_CONTENT_STATE_H
@@ -27,21 +27,21 @@
 
 struct content_node {
 	uint32_t id;
-	bool near, member; /* not a member: met in a piece only */
+	bool near, member; /* not a member: only known from a piece's list of nodes */
 	bool full;
 	uint32_t zone;
 	struct chunk_space space; /* as last reported */
-	unsigned owes;		  /* answers */
-	uint64_t silent_us;	  /* owes them without a word since then */
+	unsigned owes;		  /* number of unanswered requests */
+	uint64_t silent_us;	  /* since when it has had requests and not responded */
 	bool late;		  /* its last answer did not come in time */
 };
 
 struct content_job {
 	struct content_job *prev, *next;
 	struct fs_content *content;
-	atomic_uint refs; /* the lists' until it is over, and one for each request */
+	atomic_uint refs; /* one for the job lists until it is over, and one for each request */
 	bool stores, over;
-	bool fresh;	   /* has just become one of those that run */
+	bool fresh;	   /* just moved from `waiting` to `running`; pump() starts it */
 	unsigned pending;  /* requests to nodes */
 	uint64_t live;	   /* nodes from which an answer is soon expected; a bit for each of
 			      content.nodes, as in the other sets */
@@ -50,7 +50,7 @@ struct content_job {
 	uint64_t tried;	   /* in this round */
 	uint64_t barred;   /* will not be asked again */
 	bool knows_where;  /* the cluster was asked in this round which nodes have copies now */
-	bool unused;	   /* it has said that no file refers to the chunk any more */
+	bool unused;	   /* the cluster has said that no file refers to the chunk any more */
 	uint64_t asked_us; /* the last request */
 	uint64_t due_us;   /* 0, or the next round begins then */
 	uint64_t created_us, end_us;
@@ -141,11 +141,11 @@ bool content_node_is_silent(const struct content_node *node, uint64_t now_us);
 bool content_any_late(const struct fs_content *c);
 void content_node_asked(struct fs_content *c, unsigned node);
 void content_node_heard(struct fs_content *c, unsigned node, int status);
-/* Not held: asks for members and space, if that was not done a moment ago. */
+/* Without the lock: requests members and free space, unless that was done a moment ago. */
 void content_nodes_refresh(struct fs_content *c);
-/* Not held: finds the members; blocks. */
+/* Without the lock: fetches the member list; blocks. */
 int content_nodes_find(struct fs_content *c, struct err *e);
-/* Not held, nor in a callback of the network: looks at `status`. */
+/* Without the lock, and not in a network callback: updates the members from c->status. */
 void content_nodes_learn(struct fs_content *c);
 
 #endif

@@ -206,7 +206,7 @@ static void on_reported(void *ctx, int status, const struct fs_reply *replies, s
 			const struct err *why)
 {
 	(void)ctx, (void)status, (void)replies, (void)n, (void)why;
-	/* The agents verify their copies too, so that nothing is lost with this. */
+	/* A failed report can be ignored, since the agents also verify their own copies. */
 }
 
 /* The lock is held. false: this copy was reported before. */

@@ -7,7 +7,7 @@ static unsigned rank(const struct distribution_node *node)
 	return !node->up ? 2 : node->silent ? 1 : 0;
 }
 
-/* Those of the best rank, without the full ones if `copies`. */
+/* The set of best-ranked nodes in `among`. `copies`: for a new copy, so full nodes are left out. */
 static uint64_t best(const struct distribution_node *nodes, unsigned n, uint64_t among, bool copies)
 {
 	uint64_t set = 0;

@@ -174,7 +174,7 @@ static struct drain_item item_of(const struct drain *d, const struct fs_chunk *c
 				item.good |= BIT(i);
 		}
 	}
-	/* Even if the metadata call its copy bad: it may only have been moved. */
+	/* The leaving node is a source even if its copy is marked bad, as a move also does that. */
 	item.sources = item.good | BIT(DRAIN_LEAVING);
 	return item;
 }
@@ -243,8 +243,8 @@ static void take_copy(struct drain *d, const struct drain_call *c)
 		item->targets &= ~BIT(c->node);
 }
 
-/* Each round makes one more copy of every chunk that needs one. A failure costs a source or, in the
- * end, a target, so the rounds end. */
+/* Each round makes one more copy of every chunk that needs one. A failure rules out a source or,
+ * eventually, a target, so the loop terminates. */
 static void copy(struct drain *d, struct volume *v, struct drain_batch *b)
 {
 	for (;;) {

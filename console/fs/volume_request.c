@@ -8,7 +8,7 @@
 #include <string.h>
 
 #define RECENT_US 500000
-#define REPLIES_NEAR 8 /* so many need no memory of their own */
+#define REPLIES_NEAR 8 /* up to this many replies need no allocation */
 
 static void list_add(struct volume_requests *l, struct volume_request *r)
 {
@@ -165,8 +165,8 @@ static int send_request(struct volume_request *r, struct err *e)
 
 	pthread_mutex_lock(&v->lock);
 	body.min_index = v->index;
-	/* The leader has what was just written, and others would have to wait for it. AUTO requests
-	 * go there. Without writes the nodes share the work. */
+	/* Soon after a write, read at the leader (SQL_AUTO goes there): other nodes would have to
+	 * wait for that write. Otherwise reads are spread over the nodes. */
 	if (!r->writes && v->wrote_us && clock_mono_us() < v->wrote_us + RECENT_US)
 		q.mode = SQL_AUTO;
 	pthread_mutex_unlock(&v->lock);
@@ -190,8 +190,8 @@ static struct volume_request *next_request(struct volume *v, struct caller *k)
 	return r;
 }
 
-/* Takes the request out of `sent`; its caller goes to the next one. Returns what is to be called;
- * then call_over must follow. */
+/* Removes the request from `sent`, and passes its caller to the next waiting request. Returns the
+ * request's `done`; unless that is NULL, call it and then call_over(). */
 static volume_done *finish(struct volume_request *r, const struct sql_answer *a,
 			   struct volume_request **ret_next)
 {
@@ -307,8 +307,8 @@ int volume_start_encoded(struct volume *v, const struct volume_encoded *ops, uns
 	rc = send_request(r, e);
 	if (rc == 0)
 		return 0;
-	/* Nothing is called for a request that could not be started, unless volume_stop was here.
-	 */
+	/* The request could not be started: return the error and do not call `done`. If volume_stop
+	 * has already taken `done`, it reports the failure instead. */
 	pthread_mutex_lock(&v->lock);
 	bool ours = r->done != NULL;
 	r->done = NULL;

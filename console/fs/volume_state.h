@@ -41,7 +41,7 @@ struct volume_requests {
 /* A request that one thread makes for all threads that need its result. */
 struct volume_shared_call {
 	bool running;
-	uint64_t ended; /* how often; with `why` of the last one, code 0 if it went well */
+	uint64_t ended; /* number of completed calls; `why` is the last one's error, code 0: none */
 	struct err why;
 };
 
@@ -93,14 +93,14 @@ struct volume_encoded {
 };
 int volume_start_encoded(struct volume *v, const struct volume_encoded *ops, unsigned flags,
 			 volume_done *done, void *ctx, struct err *e);
-/* A timer's: passes the callers of requests that could not be started on to waiting requests. */
+/* Timer callback: frees `unsent` requests, and passes their callers to waiting requests. */
 void volume_drop_unsent(void *ctx);
 /* Fails everything that is waiting or under way, and what comes later. */
 void volume_stop(struct volume *v);
 
 /* volume_session.c */
 void volume_beat(void *ctx); /* the timer's */
-/* Ends the session; waits for that for so long. */
+/* Ends the session; waits at most wait_ms for the response. */
 void volume_leave(struct volume *v, uint32_t wait_ms);
 
 #endif

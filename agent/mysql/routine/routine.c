@@ -6,13 +6,13 @@ const struct routine_frame *routine_frame(const struct routines *r)
 {
 	const struct routine_frame *f = r->wants != WANTS_TURN ? r->top : NULL;
 
-	/* Arguments belong to the caller's statement. */
+	/* While a call's arguments are evaluated, names refer to the caller's variables. */
 	while (f && !f->begun)
 		f = f->dynamic ? NULL : f->outer;
 	return f;
 }
 
-/* Is a function on its way, also one that has called a procedure? */
+/* Is a stored function running, including one that has called the current procedure? */
 static bool in_function(const struct routines *r)
 {
 	const struct routine_frame *f = r->top;
@@ -99,7 +99,7 @@ static void run_statement(struct routines *r, const struct code_step *s)
 	struct slice text = frame_text(f, s->x);
 	enum ast_kind kind = s->x->kind;
 
-	/* The statement that has called the function may be one of these itself. */
+	/* The statement that has called the function may itself be dynamic SQL. */
 	if ((kind == AST_PREPARE || kind == AST_EXECUTE || kind == AST_DEALLOCATE) &&
 	    in_function(r)) {
 		routine_refuse(r, 1336, "0A000",

@@ -75,7 +75,8 @@ static uint64_t first_param(const struct ast *x)
 	return least;
 }
 
-/* Those of OUT parameters are read, too. Each ? keeps its place among all of the client's text. */
+/* Writes a SELECT that evaluates the arguments, including those for OUT parameters. A dummy WITH
+ * clause has the earlier ? markers of the client's text, so that each keeps its number. */
 static void put_arguments(struct routine_frame *f, const char *sql, const struct ast *first)
 {
 	const struct ast *last = first;

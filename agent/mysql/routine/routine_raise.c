@@ -24,7 +24,8 @@ void routine_fail(struct routines *r, const struct err *e)
 	r->error = *e;
 }
 
-/* How exactly a condition means it: 0, not at all, to 3, by its number. */
+/* How specifically the handler's condition `x` matches the error: 0 not at all, 1 by class, 2 by
+ * SQLSTATE, 3 by error number. */
 static unsigned fits(const struct routine_frame *f, const struct code_handler *h,
 		     const struct ast *x, unsigned number, const char *state, bool is_warning)
 {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* false: the variables are too much for the node together. */
+/* Adjusts the frame's memory reservation (budget.h). false: the node's budget is exhausted. */
 static bool hold(struct routine_frame *f, size_t before, size_t now)
 {
 	if (now <= before)
@@ -109,7 +109,7 @@ void routine_into(struct routines *r, const struct ast *into, const struct sql_r
 
 /* --- cursors --- */
 
-/* With their texts, in one piece of memory. */
+/* Copies the column names. The slices and their bytes are one allocation; NULL: no memory. */
 static struct slice *names_of(const struct plan *d)
 {
 	size_t size = d->columns_n * sizeof(struct slice);

@@ -272,7 +272,8 @@ static int collect_changes(struct mysql_session *s, const struct sql_result *r,
 	return 0;
 }
 
-/* `stored`: the changes of collect_changes() were. If this is not among them, it is this node's. */
+/* A SET GLOBAL that is meant for the cluster. `stored`: the changes of collect_changes() have been
+ * stored. A value that was not stored is set on this node only, with a warning. */
 static int set_for_cluster(struct mysql_session *s, const char *name, struct value v, bool stored,
 			   struct err *e)
 {

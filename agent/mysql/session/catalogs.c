@@ -189,7 +189,7 @@ uint64_t catalogs_newest(const struct mysql_session *s, const char *database)
 	return index;
 }
 
-/* A loop's sessions share it, so it has the temporary tables of the one that has asked last. */
+/* A loop's sessions share the catalog, so each call attaches the caller's temporary tables. */
 struct catalog *catalogs_known(struct mysql_session *s, const char *database)
 {
 	struct catalog *found = catalogs_find(cache_of(s), s->loop, database);

@@ -200,7 +200,7 @@ void prepared_go_on(struct mysql_session *s)
 	}
 	struct lexeme next = lexer_peek(&run->at);
 	if (rc == 1 && next.kind != LEXEME_END) {
-		run->left = 0; /* the first one may be right */
+		run->left = 0; /* the error is not in the first statement */
 		rc = err_set(&e, ERR_INVALID,
 			     "You have an error in your SQL syntax: only one statement can be "
 			     "prepared at a time");

@@ -418,8 +418,8 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 	bool pushed = routine_push(&p->routines, d, &site);
 	planning_attach(s);
 	if (pushed) {
-		/* A named statement may be gone at the end of a procedure, which needs none then.
-		 */
+		/* `prepared` is kept only for a function. A procedure may deallocate a named
+		 * statement, and does not need it when it ends. */
 		*caller =
 			(struct suspended){.outer = p->top,
 					   .depth = procedure_depth(p) + 1,

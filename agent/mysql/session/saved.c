@@ -281,7 +281,8 @@ bool saved_restore(struct mysql_session *s, struct restoring *to, uint64_t key, 
 		if (key < SAVED_VARIABLE)
 			return key > SAVED_PREPARED &&
 			       restore_prepared(s, (uint32_t)(key - SAVED_PREPARED), &r);
-		/* It must be removed at the proxy if the session has fewer later. */
+		/* Note that the proxy has this item, so that it is removed there if the session has
+		 * fewer variables later. */
 		if (s->saved->hashes.len <= to->variables.n * sizeof(uint64_t))
 			wire_u64(&s->saved->hashes, 0);
 		return key - SAVED_VARIABLE == to->variables.n && restore_variable(to, &r);

@@ -328,7 +328,7 @@ void session_resume(struct mysql_session *s)
 	else if (!s->lost || s->run.purpose == FOR_NOBODY)
 		answer_take(s);
 	else if (s->run.step == SQL_STEP_FIRST && !s->run.snapshot_client)
-		s->open = true; /* it may be, so session_abandon() must roll it back */
+		s->open = true; /* the transaction may be open, for session_abandon() to end */
 	if (!s->lost)
 		query_go_on(s);
 }

@@ -66,7 +66,7 @@ static void drop(struct temporaries *t, const struct temporary_database *in, str
 	t->gone = g;
 }
 
-/* Forgets the dropped ones that are not there any more. */
+/* Removes from t->gone the dropped tables of this database that the catalog no longer has. */
 static void forget(struct temporaries *t, const struct temporary_database *in,
 		   const struct catalog *c)
 {
@@ -163,8 +163,8 @@ bool temporaries_note(struct mysql_session *s)
 	return d != NULL;
 }
 
-/* The table whose name is the first one in the text. If it is missing from `in`, its name is
- * that which the next CREATE would get, and must not be recorded. */
+/* Records the first table that `sql` names as dropped. If `in` does not have it, the name is the
+ * one that the next CREATE would get, and must not be recorded. */
 static void drop_named(struct temporaries *t, const struct temporary_database *in, struct slice sql)
 {
 	char name[SQL_OBJECT_NAME_BYTES];

@@ -487,7 +487,7 @@ void transaction_savepoint(struct mysql_session *s, const struct ast *x)
 	bool local = s->in_transaction && !transaction_is_bound(s) &&
 		     (s->level != ISOLATION_NATIVE || read_views_active(s));
 
-	if (!s->open && !local) /* an earlier transaction's are gone */
+	if (!s->open && !local) /* discard the savepoints of an earlier transaction */
 		forget(s, NULL);
 	if (x->word == W_SAVEPOINT) {
 		if (local)

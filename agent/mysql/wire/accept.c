@@ -43,7 +43,7 @@ static void refuse(int fd)
 	close(fd);
 }
 
-/* The first of them, so that clients that come one after the other find warm caches. */
+/* A tie goes to the first loop, so that successive clients find warm caches. */
 static struct mysql_loop *least_used_loop(struct mysql_server *s)
 {
 	struct mysql_loop *least = s->loops;

@@ -4,15 +4,15 @@
 
 #include <sched.h>
 
-#define CLOSE_US 2000 /* between events, with the time to wake up or to commit */
-#define LOST_US 1000  /* awake for so long, it has lost its processor */
+#define CLOSE_US 2000 /* events closer than this are worth polling for; allows for a commit */
+#define LOST_US 1000  /* polling that takes this long means that the thread lost its processor */
 
 bool awake_pays(const struct awake *a, uint64_t now_us)
 {
 	return a->close && now_us >= a->rest_until_us;
 }
 
-/* One miss between hits is a transaction's COMMIT. */
+/* Backs off only after two misses in a row: a single one is typical of a transaction's COMMIT. */
 void awake_learn(struct awake *a, uint64_t began_us, uint64_t awake_us, uint64_t took_us)
 {
 	bool missed = awake_us >= AWAKE_US;

@@ -4,9 +4,9 @@
  * events follow each other closely, the thread looks for the next one for AWAKE_US before it
  * sleeps, and meanwhile yields to whoever else has work.
  *
- * That is in vain if the clients are slower. It does harm if the machine has no processor to spare:
- * a thread that yields then loses its own for milliseconds, and one that sleeps does not. In both
- * cases it rests from it for AWAKE_REST_TIMES as long as it has lost.
+ * Polling is useless if the clients are slower. It does harm if the machine has no idle processor:
+ * a thread that yields then waits milliseconds to run again, and one that sleeps does not. In both
+ * cases polling is suspended for AWAKE_REST_TIMES times the time that was wasted.
  *
  * Threads: one at a time for each struct awake, which begins zeroed.
  */
@@ -29,8 +29,8 @@ struct awake {
 /* As epoll_wait(2). */
 int awake_wait(struct awake *a, int epoll, struct epoll_event *ret_events, int max, int timeout_ms);
 
-/* Its rule, without a clock: whether a wait is to begin awake, and what follows from one that has
- * taken took_us, awake_us of them awake. */
+/* The policy, without a clock. awake_pays: should the next wait begin by polling? awake_learn
+ * records a wait that took took_us, of which awake_us were spent polling. */
 bool awake_pays(const struct awake *a, uint64_t now_us);
 void awake_learn(struct awake *a, uint64_t began_us, uint64_t awake_us, uint64_t took_us);
 

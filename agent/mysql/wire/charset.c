@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define PART_BYTES 4096 /* room for what does not become longer */
+#define PART_BYTES 4096 /* spare bytes reserved for each converted parameter */
 #define NAME_BYTES_MAX 4096
 
 void charset_choose(struct charsets *ret_sets, const struct variables *v, uint16_t login)

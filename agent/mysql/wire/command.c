@@ -123,7 +123,7 @@ static struct mysql_prepared *statement(struct mysql_conn *c, uint32_t id, const
 static void execute(struct mysql_conn *c, struct rd r)
 {
 	struct mysql_prepared *p = statement(c, rd_u32(&r), "execute");
-	bool cursor = rd_u8(&r) & 1; /* of no other kind than READ_ONLY */
+	bool cursor = rd_u8(&r) & 1; /* READ_ONLY, the only supported type of cursor */
 
 	rd_u32(&r); /* "iterations", always 1 */
 	if (!p)
@@ -166,7 +166,7 @@ static void reset_statement(struct mysql_conn *c, struct rd r)
 static void fetch(struct mysql_conn *c, struct rd r)
 {
 	uint32_t id = rd_u32(&r), n = rd_u32(&r);
-	struct mysql_prepared *p = statement(c, rd_ok(&r) ? id : 0, "fetch"); /* none has 0 */
+	struct mysql_prepared *p = statement(c, rd_ok(&r) ? id : 0, "fetch"); /* id 0 is unused */
 
 	if (p)
 		cursor_fetch(c, p, n);

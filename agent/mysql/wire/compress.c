@@ -9,12 +9,12 @@
 #define PACK_BYTES (1u << 20)  /* of packets in a frame that is sent */
 #define PACK_BYTES_LEAST 50    /* shorter ones are sent as they are, as MySQL does */
 #define KEEP_FRAME_BYTES 65536 /* of memory between two frames */
-#define SHORTER_MOST 1032      /* times, by zlib */
+#define SHORTER_MOST 1032      /* zlib's highest compression ratio */
 
 struct compressed {
 	struct buf frame, packets;
 	size_t read;	   /* of the packets */
-	struct buf frames; /* to send; meanwhile it has the packets, and they are in its place */
+	struct buf frames; /* scratch for output; swapped with *out from pack until sent */
 	uint8_t number;
 	size_t packed; /* bytes of frames at the start of the output; packets may follow */
 };
@@ -90,7 +90,7 @@ bool compressed_add(struct compressed *z, const uint8_t *data, size_t n)
 	const uint8_t *head = z->frame.data, *body = head + HEAD_BYTES;
 	uLong length = u24(head);
 	uLongf before = u24(head + 4);
-	/* Nobody would have a turn while one client sends empty frames. */
+	/* Reject impossible sizes, and empty frames, with which a client could starve others. */
 	if (length == 0 || before / SHORTER_MOST > length)
 		return false;
 	if (compressed_wants(z) > 0)
@@ -155,7 +155,7 @@ bool compressed_pack(struct compressed *z, struct buf *out)
 {
 	if (z->packed == out->len)
 		return true;
-	if (z->packed) { /* the next statement has answered before the client has read these */
+	if (z->packed) { /* new packets follow frames that have not been sent yet */
 		struct buf packets = z->frames;
 		buf_clear(&packets);
 		buf_append(&packets, out->data + z->packed, out->len - z->packed);

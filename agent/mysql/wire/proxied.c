@@ -167,7 +167,7 @@ static void resume_session(struct mysql_session *s, const struct err *failure)
 	buf_done(&c->relay.payload);
 }
 
-/* Leaves the session with the keys that fit. */
+/* Tries each secret on the sealed ticket. On success the session keeps the keys that opened it. */
 static bool open_ticket(struct mysql_conn *c, struct slice sealed)
 {
 	struct users *users = c->server->o.service->users;

@@ -147,7 +147,8 @@ void rows_take_told(struct wire_rows *rows)
 				  !is_stray(&rows->told[i], &v);
 			uint8_t scale = c->open_scale ? rows_scale_of(&v) : 0;
 			c->most_scale = scale > c->most_scale ? scale : c->most_scale;
-			/* Of a sum with a parameter it is not known before. */
+			/* A blob is an integer from 2^63 on. For a sum with a parameter, the
+			 * planner cannot know that the result is unsigned. */
 			c->is_unsigned |= v.type == VALUE_BLOB && c->type == TYPE_LONGLONG;
 		}
 	}
@@ -230,8 +231,8 @@ static uint16_t column_flags(const struct plan_column *c)
 							    : 0));
 }
 
-/* A text that is calculated has the type of the least column that would hold it. Where its length
- * is left to its values, as a parameter's, these are short, mostly. */
+/* A computed string gets the smallest column type that would hold it. If its length is unknown, as
+ * for a parameter, the type stays, since such values are mostly short. */
 static enum packet_type type_by_length(const struct plan_column *c, enum packet_type type)
 {
 	uint32_t bytes = length_of(c->type);

@@ -14,7 +14,8 @@
 
 static const char zeros[] = "00000000000000000000000000000000000000";
 
-/* 1.25e20 has zeros, too, where its binary form goes on. 0: it is smaller. */
+/* Writes a large double such as 1.25e20 as its significant digits padded with zeros, not as its
+ * exact binary value. Returns the length; 0: this does not apply to `v`. */
 static int put_large(double v, unsigned scale, char *text)
 {
 	char digits[NUMBER_TEXT_MAX + 1];
@@ -32,7 +33,7 @@ static int put_large(double v, unsigned scale, char *text)
 	return end + sprintf(text + end, "%s%.*s", scale ? "." : "", (int)scale, zeros);
 }
 
-/* Zeros fill up what the real does not tell, instead of the digits of its binary form. */
+/* Writes `v` with `scale` decimals. Digits beyond the double's precision are written as zeros. */
 static int put_decimal(double v, unsigned scale, char *text, size_t size)
 {
 	char digits[NUMBER_TEXT_MAX];
@@ -112,7 +113,7 @@ static bool put_exact(struct buf *b, double v, unsigned scale)
 	return true;
 }
 
-/* `is_unsigned`: a large one, whatever the column's type says. */
+/* `is_unsigned`: `v` holds a large unsigned integer, whatever the column's type says. */
 static void put_whole(struct buf *b, const struct rows_column *c, int64_t v, bool is_unsigned)
 {
 	char text[400];

@@ -60,9 +60,9 @@ static bool is_alone(struct mysql_conn *c)
 	return now_ms >= s->others_ms + ALONE_MS;
 }
 
-/* Decides whether this thread does the node's work for the request, after the round. It does if it
- * has the time. Even a busy one starts the heartbeats that confirm its queries, so that they all
- * share them. false: the node's threads are to be woken now. */
+/* Decides whether this thread does the node's work for the request itself, after the round. It does
+ * if it has the time. Even a busy loop starts the heartbeats that confirm its queries, so that they
+ * share one round of heartbeats. false: the node's threads are to be woken now. */
 static bool gather(struct mysql_conn *c)
 {
 	struct mysql_loop *l = c->loop;
@@ -114,8 +114,8 @@ static void write_answer(struct mysql_conn *c)
 	hand_back(c);
 }
 
-/* Waking a client costs more than its answer, and much more if its processor has gone to sleep
- * since the last one woke: so this thread's answers leave together. */
+/* Writes this thread's deferred responses together. Waking a client costs more than its response,
+ * and much more if the client's processor has gone to sleep since the previous wake-up. */
 static void write_unsent(struct mysql_loop *l)
 {
 	struct mysql_conn *next = l->unsent;

@@ -24,14 +24,13 @@ struct mysql_loop {
 	bool ready;	   /* it has seen server.ready; changed with the loop's lock */
 	atomic_bool left;  /* it has seen server.leaves, and its sessions have ended */
 	uint64_t swept_ms; /* guarded by the loop's lock */
-	uint64_t terms;	   /* the server's, at that time */
+	uint64_t terms;	   /* server.terms at the last sweep */
 	bool polled;	   /* the last round has called epoll_wait() */
 	int events_n;	   /* since then, including returned connections */
 	bool alone;	   /* of the connection with the newest request */
 	struct awake awake;
-	bool gathers; /* since strand_gather: this thread does what it notes */
-	/* Those that the thread with the turn has answered, and since when it keeps the answers
-	 * back; still away. */
+	bool gathers; /* strand_gather() was called; help() does the gathered work */
+	/* Connections whose responses wait for write_unsent(), and since when; still `away`. */
 	struct mysql_conn *unsent, **unsent_end;
 	uint64_t unsent_ms;
 	uint8_t scratch[PORTION_BYTES]; /* for a single read */
@@ -39,7 +38,7 @@ struct mysql_loop {
 	/* Any thread. */
 	struct mysql_conn *_Atomic returned; /* by other threads; the latest comes first */
 	atomic_bool woken;		     /* there may be such connections, or queued reads */
-	atomic_bool polls;		     /* it needs the eventfd `wake` to notice that */
+	atomic_bool polls;		     /* in epoll_wait(), so waking it needs the eventfd */
 };
 
 struct mysql_server {

@@ -30,7 +30,7 @@ bool turns_wait(struct turns *t)
 			cond_wait_until_ms(&t->wake, &t->lock, now_ms + TURNS_AWAY_MS);
 		} else {
 			atomic_store(&t->watched, false);
-			/* Whoever leaves after this sees that nobody watches. */
+			/* A later turns_leave() sees that `watched` is false, and signals. */
 			if (!atomic_load(&t->away_ms))
 				pthread_cond_wait(&t->wake, &t->lock);
 			atomic_store(&t->watched, true);

@@ -1,11 +1,11 @@
 /* Two threads of which one serves clients at a time.
  *
- * The one whose turn it is may leave for other work, which usually is brief: for a single client it
- * does what its request needs itself, since waking a thread takes longer. If it stays away for
- * TURNS_AWAY_MS, the other thread takes the turn, so that no client waits for another's long
- * statement.
+ * The thread that has the turn may leave for other work, which is usually brief: with a single
+ * client it does the request's work itself, since waking another thread takes longer. If it stays
+ * away for TURNS_AWAY_MS, the other thread takes the turn, so that no client waits for another's
+ * long statement.
  *
- * The other thread looks after it only while there are such absences, and sleeps otherwise.
+ * The other thread polls for that only while there are such absences, and sleeps otherwise.
  */
 #ifndef DROVER_AGENT_MYSQL_WIRE_TURNS_H
 #define DROVER_AGENT_MYSQL_WIRE_TURNS_H

@@ -110,7 +110,7 @@ static void on_answer(void *other, int status, struct slice body)
 	release(o->of);
 }
 
-/* Returns whether any of them was still working when it last answered. */
+/* Sends RPC_PREPARE to the other members. Returns whether any was working at its last response. */
 static bool ask_others(struct preparation *p, enum online_verb verb)
 {
 	bool any = false;
@@ -214,7 +214,8 @@ static bool is_patient(const struct online_progress *own)
 	return own->ready_for_ms < PATIENCE_MS || own->ready_for_ms < own->age_ms / 2;
 }
 
-/* The writer can restore an index that the rows do not fit (agent/store/derived/derived.h). */
+/* Has the preparation failed for a restore whose rows violate the index? The writer can still
+ * restore such an index (agent/store/derived/derived.h), so the request goes there. */
 static bool is_refused_restore(const struct job *job, const struct online_progress *own)
 {
 	return own->err.code == ERR_SQL && job->sql.flags & SQL_BRIEF &&
@@ -254,7 +255,8 @@ static void decide(struct preparation *p, const struct online_progress *own, boo
 	}
 }
 
-/* The others follow this node, so that all work on the same change if several wait. */
+/* The other members are asked only while this node is preparing the change or is ready, so that all
+ * nodes work on the same change if several are waiting. */
 static void poll_nodes(struct preparation *p)
 {
 	struct online_progress own;

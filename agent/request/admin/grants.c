@@ -157,7 +157,7 @@ static void add(struct job *job, const char *sql, const struct command *c,
 	const char *role = roles_name(h->role);
 
 	privileges_store(h->set, stored);
-	/* The last one stands in for the row that a user of agent.ini does not have. */
+	/* ?5: the role that UNCHANGED assumes for a user of agent.ini, who has no table row. */
 	struct value v[] = {value_text(slice_str(c->user)), value_text(slice_str(c->place)),
 			    value_text(slice_str(role)), value_text(slice_str(stored)),
 			    value_text(slice_str(h->has_password ? "" : role))};

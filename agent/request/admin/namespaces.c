@@ -66,7 +66,8 @@ static bool rewrite(struct job *job, const struct namespace_statement *s,
 	return job_rewrite(job);
 }
 
-/* KEEP_LOG_AFTER does not affect how entries are written, and so needs no marks. */
+/* Must the change be marked in the data groups' logs (agent/executor/executor_options.h)? Not for
+ * KEEP_LOG_AFTER, which does not affect how entries are written. */
 static bool needs_marks(const struct namespace_statement *s)
 {
 	return s->verb == NAMESPACE_ALTER && s->options.given != GIVEN_KEEP_LOG;

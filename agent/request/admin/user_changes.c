@@ -124,7 +124,7 @@ int user_changes_regain(struct job *job, const char *name, const uint8_t *key)
 	free(rows);
 	snprintf(admin.name, sizeof admin.name, "%s", name);
 	memcpy(admin.key, key, sizeof admin.key);
-	/* No password becomes an admin's that was not one before. */
+	/* Drop the password unless the user already is an admin, so that it gains no rights. */
 	struct value v = value_text(slice_str(name));
 	job_add(job, DROP_PASSWORD " AND role <> 'admin'", &v);
 	put_user(job, SET, &admin, clock_wall_us());

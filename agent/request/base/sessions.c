@@ -274,7 +274,7 @@ bool sessions_kill_proxied(struct sessions *list, struct session_target target, 
 			*ret_refused = !killed;
 		}
 		if (killed)
-			atomic_store(s->stop, true); /* its next command clears that */
+			atomic_store(s->stop, true); /* the session's next command clears it */
 		pthread_mutex_unlock(&s->lock);
 		if (killed && !target.only_query)
 			s->kill(s->ctx);

@@ -436,7 +436,7 @@ static bool find_namespace(const struct backlog *b, struct namespace_list_row *r
 	       strcasecmp(ret_row->name, b->file.name) == 0;
 }
 
-/* A replica that was emptied, or is far behind, does not. */
+/* Is this replica's list of namespaces current? Not if it was emptied, or is far behind. */
 static bool knows_namespaces(const struct backlog *b, enum reach reach)
 {
 	struct replica_group meta;
@@ -445,7 +445,7 @@ static bool knows_namespaces(const struct backlog *b, enum reach reach)
 	return reach == REACH_CONNECTED && meta.source_seq && meta.seq >= meta.source_seq;
 }
 
-/* For a queue whose namespace is missing. Offers it to the one with its name. */
+/* For a queue whose namespace is missing: offers it to a new namespace of the same name. */
 static void seek_successor(struct backlog *b, enum reach reach)
 {
 	uint64_t now_us = clock_mono_us();

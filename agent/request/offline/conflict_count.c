@@ -12,7 +12,7 @@
 
 #define FROM " FROM \"" MERGE_CONFLICTS "\""
 #define HOLDS_MS 1500
-#define LINES_PER_MS 5 /* that full counts read on average */
+#define LINES_PER_MS 5 /* full counts are spaced so that they average this rate */
 
 struct counted {
 	struct counted *next;
@@ -59,7 +59,7 @@ static void ask(struct service *svc, struct counted *c, const struct namespace_l
 		c->full_ms = clock_mono_ms();
 		c->last_id = 0;
 	}
-	/* Those up to last_id count as before, unless all of them are gone. */
+	/* Count the ids above last_id, and add the old totals unless all older rows are gone. */
 	snprintf(sql, sizeof sql,
 		 "SELECT n + old * %" PRIu64 ", lines + old * %" PRIu64
 		 ", (SELECT ifnull(max(id), 0)" FROM

@@ -163,7 +163,7 @@ static struct value difference_of(struct conflict_lines *l)
 
 /* --- lines --- */
 
-/* Then its changes undo the offline write. */
+/* If the cluster's write has lost the conflict, the conflict's changes undo the offline write. */
 static bool cluster_lost(const struct conflict_lines *l)
 {
 	return is_text(l->head[CONFLICT_LOSER], "cluster");

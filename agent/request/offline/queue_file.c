@@ -121,8 +121,8 @@ int queue_file_load(struct queue_file *f, struct buf *ret_queue, struct err *e)
 		rc = d->pread(f->file, bytes.data, f->size, 0, &bytes.len, e);
 	if (rc == 0)
 		rc = parse(f, buf_slice(&bytes), path, ret_queue, &last, e);
-	/* If their sync failed, they are only in the cache, and another sync would not write them.
-	 */
+	/* Rewrite the frames of the last sync. If that sync failed, they are only in the page
+	 * cache, and another sync alone would not write them. */
 	if (rc == 0 && ret_queue->len)
 		rc = disk_pwrite(d, f->file, bytes.data + last, f->end - last, last, e);
 	buf_done(&bytes);

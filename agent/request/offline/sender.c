@@ -8,7 +8,7 @@
 #include "common/proto/queued.h"
 
 #define BATCH_BYTES (128u << 10)
-#define HALVINGS_MAX 10 /* which leave room for one transaction */
+#define HALVINGS_MAX 10 /* of the batch size; a batch always has at least one transaction */
 #define HALVINGS_PER_LOCK 4
 #define PAUSE_FACTOR 3
 #define PAUSE_US_MAX 50000
@@ -52,8 +52,8 @@ static void move_to(struct offline_sender *s, struct slice queue, uint64_t posit
 	}
 }
 
-/* A pause is of no use if the log has no other writes. And a queue that grows by half a batch from
- * one answer to the next might never end. */
+/* The pause before the next batch. There is none if the log has no other writes, or if the queue
+ * has grown by half a batch since the last response, since it might then never drain. */
 static uint64_t pause_us(const struct offline_sender *s, struct slice queue, uint64_t took_us)
 {
 	bool alone = s->position_index <= s->index + 1;

@@ -293,7 +293,8 @@ static bool needs_placing(const struct route *r)
 
 /* --- a table's first use --- */
 
-/* A client's search for the leader also reaches replicas that are offline. It must go on. */
+/* May this be a native client that has reached a replica in its search for the leader? If the
+ * replica is offline, the client must get ERR_NOT_LEADER, so that it keeps searching. */
 static bool seeks_leader(const struct job *job)
 {
 	return job->service->replica && !job->local && !(job->asked.flags & SQL_OFFLINE) &&

@@ -118,7 +118,8 @@ static bool take_skip(struct backoff *b)
 	return skips > 0;
 }
 
-/* The first strike has no effect, since the read may have been compiled or preempted. */
+/* Updates the back-off after a read. A single slow read causes no skips, since it may have included
+ * compiling the statement, or been preempted. */
 static void note_length(struct backoff *b, bool too_long)
 {
 	if (!too_long && b->strikes == 0)

@@ -36,7 +36,7 @@ static int make_one(struct fs_run *r, uint64_t in, const char *name, uint64_t *r
 	return rc;
 }
 
-/* With what is missing above it. Others may make the same directories at the same time. */
+/* Creates the directory and its missing parents. Other clients may create them at the same time. */
 static int make_all(struct fs_run *r, const struct fs_place *p, struct err *e)
 {
 	struct fs_reply found;

@@ -10,13 +10,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define FILES_MAX 100000 /* that are named */
+#define FILES_MAX 100000 /* damaged files that are listed by name */
 
 struct volume_check {
 	struct fs_run run;
 	struct progress progress;
 	struct fs_verified verified;
-	uint64_t chunks; /* that there are */
+	uint64_t chunks; /* total, for the progress display */
 	/* Of the file that is looked at: */
 	bool lost, damaged;
 	uint32_t nodes[CONF_NODES_MAX]; /* with a damaged copy */

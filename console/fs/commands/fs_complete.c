@@ -15,10 +15,10 @@
 
 struct typed_prefix {
 	char text[FS_PATH_MAX]; /* "docs:/directory/beg", without quotes */
-	size_t hidden;		/* so much of it is a word of its own for the shell */
+	size_t hidden;		/* length of "docs:" if the shell has split that off, else 0 */
 };
 
-/* Bash takes a colon for a word. */
+/* Rejoins "docs", ":" and "/path", which Bash splits into separate words at the colon. */
 static bool join(int n, char **words, struct typed_prefix *t)
 {
 	char last[FS_PATH_MAX], *plain[2] = {last};
@@ -38,7 +38,7 @@ static bool join(int n, char **words, struct typed_prefix *t)
 	       (int)sizeof t->text;
 }
 
-/* With backslashes, since the word may be in the middle of one that is typed. */
+/* Quotes with backslashes, since the completion may continue a partly typed word. */
 static void print_word(const char *word)
 {
 	for (; *word; word++) {
@@ -80,7 +80,7 @@ static void print_entry(const struct typed_prefix *t, const char *begin,
 		return;
 	for (size_t i = 0; i < entry->name.n; i++) {
 		if (entry->name.p[i] < ' ')
-			return; /* a line for each word */
+			return; /* completions are printed one per line */
 	}
 	snprintf(word, sizeof word, "%.*s%.*s%s", (int)(begin - t->text), t->text,
 		 (int)entry->name.n, (const char *)entry->name.p, S_ISDIR(entry->type) ? "/" : "");
@@ -105,7 +105,7 @@ static void complete_path(struct cli *cli, const struct typed_prefix *t)
 		.client = cli->client, .name = p.volume, .timeout_ms = ANSWER_MS};
 	if (volume_open(&v, &o, NULL))
 		return;
-	/* The greatest name before those that begin so. */
+	/* FS_LIST starts after a name, so build one that sorts just before the typed prefix. */
 	size_t n = strlen(begin);
 	memcpy(behind, begin, n);
 	if (n)

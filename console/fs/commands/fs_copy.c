@@ -176,7 +176,7 @@ static int check_target(struct copy_work *w, const struct fs_place *to, struct e
 	return rc;
 }
 
-/* Leaves out those that do not exist, and tells them. */
+/* Puts the local sources that exist in w->paths, and returns how many. Reports the others. */
 static size_t take_sources(struct copy_work *w, char **words, int n)
 {
 	struct stat st;

@@ -20,7 +20,7 @@ static json_int_t us(int64_t ns)
 	return (json_int_t)(ns / 1000);
 }
 
-/* The names of users and groups, by far the most of which are the same as in the row before. */
+/* Adds the owner and group names. The last lookup is cached, since most rows have the same ids. */
 static void put_owner(json_t *row, const struct fs_attr *a)
 {
 	static char user[64], group[64];
@@ -95,7 +95,7 @@ static void take(struct ls_listing *l, const struct fs_place *p, struct slice na
 
 	if (l->rows) {
 		json_t *row = file_row(p, name, a, target);
-		/* Only the table has no column for it. */
+		/* The table has no column for a link's target, so it shows "name -> target". */
 		if (S_ISLNK(a->mode) && l->run.cli->output == OUTPUT_TABLE) {
 			struct buf both;
 			buf_init(&both, 2 * FS_PATH_MAX);

@@ -93,7 +93,7 @@ const struct command command_fs_mount = {
 	.run = run_mount,
 };
 
-/* A mount without a program cannot be looked at, but ended. */
+/* A failed stat() counts as a mount: one whose process has died can still be unmounted. */
 static bool is_mount(const char *dir)
 {
 	char above[PATH_MAX];

@@ -7,7 +7,7 @@ int fs_pieces_each(struct fs_run *r, uint64_t ino, struct fs_attr *ret_attr, fs_
 	struct fs_reply reply;
 	struct buf body;
 
-	/* Its own, so that `take` may send requests. */
+	/* Not r->body, which `take` would overwrite if it sends requests. */
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
 	int rc = volume_ask(r->volume, &op, 1, VOLUME_NEWEST, &body, &reply, e);
 	if (!rc && reply.error)

@@ -23,7 +23,7 @@ struct fs_rows {
 void fs_rows_begin(struct fs_rows *r, const struct cli *cli, const struct column *columns,
 		   size_t columns_n);
 void fs_rows_add(struct fs_rows *r, json_t *take_row);
-/* A table without rows is not printed; after a failure nor is anything else that has none. */
+/* Finishes the output. Without rows, nothing is printed for a table or after a failure. */
 void fs_rows_end(struct fs_rows *r, bool failed);
 
 /* Appends a value as the table shows it, or as TSV has it. */

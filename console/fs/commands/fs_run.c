@@ -24,7 +24,7 @@ void fs_run_learn_nodes(struct fs_run *r)
 {
 	json_t *list;
 
-	/* If it fails, so does what comes next, and tells why. */
+	/* Errors are ignored: the command's next request fails too, and reports the reason. */
 	if (!cli_connect(r->cli) && !reach_check(r->cli, 0, NULL) &&
 	    !members_list(r->cli, &list, NULL))
 		json_decref(list);

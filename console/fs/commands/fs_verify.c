@@ -102,7 +102,7 @@ static void *run_share(void *ctx)
 			enum copy *copy = &s->page->copies[i][k];
 			if (c->copies[k].node != s->node || *copy == COPY_NONE)
 				continue;
-			/* One that was damaged may be good again. */
+			/* Copies recorded as damaged are verified too: they may be good again. */
 			enum copy found = verify_copy(s, c);
 			if (found == COPY_GOOD || (found != COPY_UNKNOWN && *copy != COPY_KNOWN))
 				*copy = found;
@@ -111,7 +111,7 @@ static void *run_share(void *ctx)
 	return NULL;
 }
 
-/* Each node in a thread of its own. Without one the copies are verified here. */
+/* Uses one thread per node. If one cannot be started, this thread verifies that node's copies. */
 static void verify_page(struct share *shares, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
@@ -148,7 +148,7 @@ static void take_bad(struct verify_page *p, size_t i, bool needed, uint32_t sour
 
 	for (uint32_t k = 0; k < c->nodes_n; k++) {
 		enum copy copy = p->copies[i][k];
-		/* What was damaged matters no more once there are enough others. */
+		/* A copy already recorded as damaged is ignored if there are enough others. */
 		if (copy != COPY_BAD && copy != COPY_ABSENT && !(copy == COPY_KNOWN && needed))
 			continue;
 		bad->nodes[bad->nodes_n++] = c->copies[k].node;
@@ -266,7 +266,7 @@ static int refresh(struct verify_page *p, size_t i, struct err *e)
 	return 0;
 }
 
-/* Before anybody has looked. What a former member has does not count. */
+/* Initializes the state of each copy from the metadata. Copies on former members do not count. */
 static void expect_copies(struct verify_page *p, size_t i)
 {
 	static const enum copy expected[] = {[FS_COPY_GOOD] = COPY_UNKNOWN,

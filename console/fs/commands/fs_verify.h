@@ -11,12 +11,12 @@
 #include "console/fs/commands/fs_run.h"
 
 struct fs_verified {
-	uint64_t chunks, copies, bytes; /* of good copies, without those too many */
-	uint64_t spare;			/* those: they will be dropped */
+	uint64_t chunks, copies, bytes; /* copies, bytes: of good copies, without `spare` */
+	uint64_t spare;			/* surplus good copies, which will be dropped */
 	uint64_t missing;		/* chunks with too few good copies, after the repairs */
 	uint64_t damaged;		/* copies that are damaged, or not where they should be */
-	uint64_t lost;			/* of them, those without any */
-	uint64_t stranded;  /* of these, those with a copy on a node that has been down too long */
+	uint64_t lost;			/* chunks with no good copy, and none that may be good */
+	uint64_t stranded;  /* lost chunks with a copy on a node that has been down too long */
 	uint64_t unchecked; /* copies on nodes that do not answer */
 	uint64_t repaired;  /* damaged copies that were replaced by good ones */
 	struct err why;	    /* a damaged copy was not repaired; code 0: none */

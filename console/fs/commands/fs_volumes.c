@@ -83,7 +83,7 @@ static int change_namespace(struct cli *cli, const char *verb, const char *name,
 	return query_run(cli, &(struct query){.sql = sql}, NULL, e);
 }
 
-/* An empty namespace of this name will do. */
+/* Creates the namespace and formats it. An existing empty namespace of this name is accepted. */
 static int make(struct cli *cli, const char *name, uint32_t copies, struct err *e)
 {
 	uint64_t end_ms = clock_mono_ms() + SEEN_MS;
@@ -94,7 +94,7 @@ static int make(struct cli *cli, const char *name, uint32_t copies, struct err *
 		return rc;
 	while ((rc = format(cli, name, copies, e)) == ERR_NOT_FOUND && clock_mono_ms() < end_ms)
 		cli_sleep_ms(PAUSE_MS);
-	/* What was only begun is taken away, unless the cluster may yet do it. */
+	/* If formatting failed, drop the new namespace, unless the format may still commit. */
 	if (rc && rc != ERR_UNKNOWN_OUTCOME && made)
 		change_namespace(cli, "DROP", name, NULL);
 	return rc;

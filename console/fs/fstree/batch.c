@@ -134,7 +134,7 @@ static struct fstree_request *request_new(struct fstree_batch *b)
 	return s;
 }
 
-/* false: there is not enough room behind those that are there already. */
+/* Appends the operations to the request. false: they do not fit, and the request is unchanged. */
 static bool encode(struct fstree_request *s, struct fs_op *ops, unsigned n)
 {
 	size_t before = s->ops.len;
@@ -150,7 +150,8 @@ static bool encode(struct fstree_request *s, struct fs_op *ops, unsigned n)
 	return false;
 }
 
-/* The open request with these operations in it, or NULL. */
+/* Adds the operations to the open request, or to a new one if that is full. Returns the request, or
+ * NULL on failure. */
 static struct fstree_request *put_ops(struct fstree_batch *b, struct fs_op *ops, unsigned n,
 				      unsigned pieces, bool *ret_too_large)
 {

@@ -55,7 +55,7 @@ static int make_directory(const struct get_directory *in, const char *name)
 	if (mkdirat(in->fd, name, 0700) != 0 && errno != EEXIST)
 		return -1;
 	int fd = openat(in->fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	/* One from before may be closed to its owner; its mode is set at the end. */
+	/* An existing directory may deny its owner access. The final mode is set at the end. */
 	if (fd >= 0 && fstat(fd, &st) == 0 && (st.st_mode & 0700) != 0700)
 		fchmod(fd, st.st_mode | 0700);
 	return fd;
@@ -182,7 +182,7 @@ static int count_sources(struct get *g, const char *const *from, size_t n, struc
 	for (size_t i = 0; rc == 0 && i < n; i++) {
 		struct fstree_usage usage;
 		rc = fstree_measure(&quiet, from[i], NULL, &usage, e);
-		if (rc == ERR_NOT_FOUND) /* get_source tells it */
+		if (rc == ERR_NOT_FOUND) /* get_source() reports it */
 			rc = 0;
 		else if (rc == 0) {
 			g->run.count.all_files += usage.files;

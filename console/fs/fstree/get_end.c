@@ -117,7 +117,7 @@ static int link_one(struct get *g, const struct get_link *name)
 		error = errno;
 	if (!error) {
 		error = renameat(to, temp, to, name->name) ? errno : 0;
-		/* If they are one file already, renaming does nothing. */
+		/* If both names are links to the same file, renameat() leaves `temp` in place. */
 		unlinkat(to, temp, 0);
 	}
 	if (from >= 0)
@@ -207,8 +207,8 @@ static int settle(const struct get *g, const struct get_dir_attrs *end, const ch
 	return error;
 }
 
-/* They are in the order in which they were finished: those inside come before their directory,
- * which may not let anybody in then. */
+/* Sets the directories' modes and times. Subdirectories come before their parent in g->dirs, which
+ * matters because the parent's final mode may deny access to them. */
 void get_directories_finish(struct get *g)
 {
 	struct get_dir_attrs end;

@@ -21,10 +21,10 @@ struct get_file {
 	int fd;
 	struct fs_attr attr;
 	struct buf attributes;
-	unsigned parts; /* under way */
-	bool started;	/* all parts are, or were */
-	int error;	/* of this machine */
-	struct err why; /* of the contents */
+	unsigned parts; /* downloads in progress */
+	bool started;	/* all downloads have been started */
+	int error;	/* errno of a local failure */
+	struct err why; /* why the contents could not be loaded */
 };
 
 struct download_part {
@@ -32,7 +32,7 @@ struct download_part {
 	struct get_file *file;
 	struct fs_piece piece;
 	struct slice bytes;
-	struct blob *memory; /* that they are in */
+	struct blob *memory; /* holds `bytes` */
 	struct err why;
 };
 

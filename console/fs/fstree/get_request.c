@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What one request asks for is limited by its answer: a file within the metadata counts 1, others
- * more, since they may have many pieces. */
+/* Limits the size of a response. Each file of a request has a weight: 1 if it is stored inline in
+ * the metadata, otherwise more, since it may have many pieces. */
 #define WEIGHT_MAX 256
 #define REQUESTS_MAX 4
 #define BODY_BYTES_MAX (64u << 20)
@@ -20,13 +20,13 @@ struct get_request {
 	struct get_request *next_ready;
 	unsigned n, weight;
 	struct get_item items[WEIGHT_MAX];
-	struct fs_op ops[2 * WEIGHT_MAX]; /* contents and names of attributes, of each */
+	struct fs_op ops[2 * WEIGHT_MAX]; /* two per item: its contents, its xattr names */
 	struct fs_reply replies[2 * WEIGHT_MAX];
 	struct buf body; /* what the replies point to */
 	struct err why;
 };
 
-/* `with_dirs`: the work goes on. */
+/* `with_dirs`: also releases the items' directories; false once the run has ended. */
 static void request_free(struct get_request *q, bool with_dirs)
 {
 	for (unsigned i = 0; i < q->n; i++) {
@@ -65,7 +65,8 @@ static void write_item(struct get *g, const struct get_item *item, const struct 
 		get_write(g, item->directory, item->name, item->path, map, attributes);
 }
 
-/* Writes what has been answered. Not in an event's `arrived`, since it may wait for room. */
+/* Writes the files of the answered requests. Must not be called from an event's `arrived`, since it
+ * may wait in fstree_receive(). */
 static void settle(struct get *g)
 {
 	while (g->ready) {

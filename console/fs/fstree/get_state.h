@@ -20,12 +20,12 @@
 #define GET_DIRECTORIES_MAX 256 /* that are open, besides those that are being listed */
 #define GET_ENDS_BYTES_MAX (512u << 20)
 
-/* A directory here. It stays open while files are to be written to it. */
+/* A local directory. It stays open while files are to be written to it. */
 struct get_directory {
 	struct get *get;
 	unsigned refs;
 	int fd;
-	char *path; /* from the destination on; "": itself */
+	char *path; /* relative to the destination; "": the destination itself */
 };
 
 struct get_request;
@@ -36,7 +36,7 @@ struct get {
 	struct fstree_run run; /* first, so that callbacks find the rest */
 	bool root;
 	int base;			  /* the destination's directory */
-	struct buf path;		  /* there, of what is being looked at */
+	struct buf path;		  /* the current source path in the file system */
 	unsigned depth, dirs_n;		  /* directories being listed; open ones */
 	struct get_request *open, *ready; /* to be sent; answered */
 	unsigned requests;		  /* under way */
@@ -45,7 +45,7 @@ struct get {
 	unsigned parts; /* of files, that were asked for */
 	size_t bytes;	/* in them */
 	struct get_links *links;
-	struct buf dirs; /* what they get at the end */
+	struct buf dirs; /* attributes to set on the directories at the end */
 };
 
 static inline struct timespec get_time(int64_t ns)
@@ -65,7 +65,7 @@ void get_directory_unref(struct get_directory *directory);
 /* Gets a file, link or special file, which will be `name` in the directory. */
 void get_entry(struct get *g, struct get_directory *directory, const char *name,
 	       const struct fs_attr *attr);
-/* Sends what was not asked for yet, and takes what comes, once. */
+/* Sends the open request if possible, waits for an event, and writes the answered files. */
 void get_requests_wait(struct get *g);
 void get_requests_flush(struct get *g);
 void get_requests_free(struct get *g);
@@ -73,7 +73,7 @@ void get_requests_free(struct get *g);
 /* get_attributes.c */
 /* Copies extended attributes to an open file; `names`: FS_XATTR_LIST's data. */
 void get_attributes(struct get *g, int fd, uint64_t ino, struct slice names, const char *path);
-/* Asks for the names first. */
+/* Like get_attributes(), for a directory; it requests the attribute names itself. */
 void get_directory_attributes(struct get *g, int fd, uint64_t ino);
 
 /* get_file.c */
@@ -84,7 +84,7 @@ void get_files_flush(struct get *g);
 void get_files_free(struct get *g);
 
 /* get_end.c */
-/* true: another name of a file that is being got; it is linked at the end. */
+/* true: this is a hard link to a file that was seen before; the link is made at the end. */
 bool get_link_known(struct get *g, const struct get_directory *directory, const char *name,
 		    const struct fs_attr *attr);
 void get_links_finish(struct get *g);

@@ -31,7 +31,7 @@ static void next_page(struct fstree_list *l, const char *path)
 	l->rd = rd_of(reply.data);
 }
 
-/* The name becomes a file's name here, so it must be one. */
+/* A listed name is used as a local file name, so it must be a single, ordinary path component. */
 static bool is_name(struct slice name)
 {
 	return name.n > 0 && name.n <= FS_NAME_MAX && !memchr(name.p, '/', name.n) &&

@@ -5,7 +5,7 @@
 
 #define NAMES_MAX 65536 /* Linux's limit for all names of a file, and for one value */
 
-/* Lists of who may what (system.*) are not kept by the file system. */
+/* Copies user.*, and for root all but system.* (ACLs), which the file system does not store. */
 static bool is_wanted(const struct put *p, const char *name)
 {
 	return strncmp(name, "user.", 5) == 0 || (p->root && strncmp(name, "system.", 7) != 0);

@@ -137,7 +137,8 @@ static void written_early(struct fstree_run *r, void *ctx, const int *errors, un
 		be_ready(u);
 }
 
-/* Names the pieces so far, so that a huge file needs neither much memory nor a huge request. */
+/* Sends the pieces stored so far to the metadata, under a temporary file name, so that a huge file
+ * needs neither much memory nor a huge request. */
 static void write_early(struct put_upload *u)
 {
 	struct fs_op ops[2] = {put_make_op(u->put, &u->st, u->ino)};
@@ -352,7 +353,7 @@ static ssize_t read_large(struct put_upload *u, int fd, uint64_t offset, size_t 
 	struct blob *bytes = blob_new(NULL, (uint32_t)n);
 	ssize_t got = parcel && bytes ? read_all(fd, bytes->data, n, offset) : -ENOMEM;
 
-	/* It has become shorter. */
+	/* The file has shrunk since its size was read. */
 	if (got > 0 && (size_t)got < n) {
 		struct blob *fewer = blob_new(bytes->data, (uint32_t)got);
 		blob_unref(bytes);
@@ -404,7 +405,7 @@ void put_content_free(struct put *p)
 		struct put_upload *u = p->uploads;
 		struct fs_op op = {
 			.verb = FS_REMOVE, .ino = u->at.directory, .name = slice_str(u->temp)};
-		/* The work has failed: nobody waits for this, and it may fail too. */
+		/* After a failed run: try to remove the temporary file, without waiting. */
 		if (u->temp[0])
 			volume_start(p->run.t->volume, &op, 1, 0, on_removed, NULL, NULL);
 		upload_free(u);

@@ -24,7 +24,7 @@
 #define PUT_OPS_MAX 256		  /* for one file: extended attributes mostly */
 #define PUT_DIRECTORIES_BYTES_MAX (512u << 20)
 
-/* Where something is to be. */
+/* The destination of an entry in the file system. */
 struct put_place {
 	uint64_t directory;
 	const char *name;
@@ -46,20 +46,21 @@ struct put {
 	uint8_t *open_bytes;	 /* CHUNK_BYTES_MAX */
 	unsigned parcels;	 /* on their way */
 	size_t bytes;		 /* in them */
-	unsigned files;		 /* that wait for some of them */
+	unsigned files;		 /* the length of `uploads` */
 	struct put_links *links;
-	struct buf dirs; /* what they get at the end */
+	struct buf dirs; /* attributes to set on the directories at the end */
 };
 
 /* put_entry.c */
-/* FS_MAKE for a source, without its place. */
+/* Builds the FS_MAKE for a source file; the caller adds the directory and the name. */
 struct fs_op put_make_op(const struct put *p, const struct stat *st, uint64_t ino);
-/* ops[0] is such an FS_MAKE, or an FS_LINK, the others change what it makes: all that is done at
- * this place, or nothing. `ops` has room for 2 more. `bytes` are counted, and `path` is named if it
- * fails. */
+/* Creates an entry at `at`, all or nothing. ops[0] is from put_make_op(), or an FS_LINK; the others
+ * modify the new file. `ops` needs space for 2 more. On success `bytes` is added to the count; on
+ * failure `path` is reported. */
 void put_at(struct put *p, const struct put_place *at, struct fs_op *ops, unsigned n,
 	    unsigned pieces, uint64_t bytes, const char *path);
-/* The same for what was made before, under the name `temp`; NULL: ops[0] has its place. */
+/* The same for a file that has the temporary name `temp`, and is renamed to `at`. `temp` NULL:
+ * ops[0] creates it under its final name. */
 void put_made_at(struct put *p, const struct put_place *at, const char *temp, struct fs_op *ops,
 		 unsigned n, unsigned pieces, uint64_t bytes, const char *path);
 /* Times are 64 bits of nanoseconds. The first function clamps, the second reports that it would. */
@@ -67,7 +68,7 @@ int64_t put_mtime_ns(const struct stat *st);
 void put_check_mtime(struct put *p, const struct stat *st);
 /* The message for the errno of a failed change. */
 const char *put_reason(int error);
-/* Changes that count nothing. */
+/* Sends further operations, which are not counted as a file or a directory. */
 void put_more(struct put *p, struct fs_op *ops, unsigned n, unsigned pieces, const char *path);
 /* Everything but directories and regular files. */
 void put_other(struct put *p, int dir, const char *name, const struct stat *st,
@@ -85,9 +86,9 @@ void put_links_finish(struct put *p);
 void put_links_free(struct put *p);
 
 /* put_attributes.c: extended ones */
-/* Appends those of an open file to *b; what is not taken is no problem. */
+/* Appends an open file's extended attributes to *b; skips unwanted and unreadable ones. */
 void put_attributes_read(const struct put *p, int fd, struct buf *b);
-/* Their operations; returns how many, at most `max`. */
+/* Turns these attributes into FS_XATTR_SET operations; returns how many, at most `max`. */
 unsigned put_attributes_ops(struct slice attributes, uint64_t ino, struct fs_op *ops, unsigned max);
 
 /* put_file.c */

@@ -50,8 +50,8 @@ void fstree_expect(struct fstree_run *r, struct fstree_event *event,
 void fstree_post(struct fstree_event *event); /* any thread */
 /* Handles the events that are there; `wait`: at least one. */
 void fstree_receive(struct fstree_run *r, bool wait);
-/* After the work was stopped: takes events for a moment longer, while *waits. What was sent is
- * mostly done, and should be counted. */
+/* After the run was stopped: handles events for a moment longer, while *waits is true. Requests
+ * that were already sent mostly succeed, and should be counted. */
 void fstree_linger(struct fstree_run *r, const bool *waits);
 
 #define FSTREE_TEMP_MAX 64

@@ -188,7 +188,8 @@ void ask_reply(struct mount_request *a, void (*send)(struct mount_request *a))
 		pthread_mutex_unlock(&i->lock);
 	} else {
 		a->entry = ask_entry_of(&l->attr, ask_fresh_s(l->asked_us));
-		/* Nothing is cut at the size of other types, so the kernel can just ask again. */
+		/* Not a regular file, so the kernel cuts no reads at an outdated size. It is enough
+		 * that it does not cache the attributes. */
 		if (inode_changed_since(a->mount, l->attr.ino, l->asked_us))
 			a->entry.attr_timeout = 0;
 	}

@@ -21,7 +21,7 @@ static void reply_attr(fuse_req_t req, const struct fs_attr *attr, double fresh_
 	fuse_reply_attr(req, &entry.attr, fresh_s);
 }
 
-/* If the file is open here, it lives on. Returns whether it is. */
+/* The cluster no longer has the file. If it is open here, marks it `gone` and returns true. */
 static bool outlives(struct inode *i)
 {
 	pthread_mutex_lock(&i->lock);
@@ -178,7 +178,8 @@ static void set_here(struct mount_request *a)
 	ask_reply_attr(a);
 }
 
-/* With the lock, which it gives back. The file is being created: they go with its contents. */
+/* For a file that is still being created: the new attributes are saved later, with its contents.
+ * Called with the inode's lock, which it releases. */
 static void set_later(struct mount_request *a, uint64_t session)
 {
 	struct inode *i = a->inode;

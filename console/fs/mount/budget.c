@@ -23,7 +23,7 @@ struct blob *budget_blob(struct budget *b, uint32_t room_bytes)
 	return blob;
 }
 
-/* Takes those out that may go on now. */
+/* If the budget is no longer exceeded, removes and returns the list of parked writers. */
 static struct parked *let_go(struct budget *b)
 {
 	struct parked *first = b->first;

@@ -19,7 +19,7 @@ void compat_adapt_request(struct fuse_buf *request)
 #if defined FUSE_CAP_DIRECT_IO_ALLOW_MMAP || FUSE_MINOR_VERSION < 14
 void compat_start(struct fuse_session *fuse)
 {
-	(void)fuse; /* session.c asks libfuse for it, or libfuse is too old for what follows */
+	(void)fuse; /* session.c enables shared mappings through libfuse, or that is too old */
 }
 #else
 static ssize_t read_request(int fd, void *to, size_t n, void *ctx)

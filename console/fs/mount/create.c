@@ -142,7 +142,8 @@ static bool may_wait(struct mount_request *a, struct fs_attr *ret_dir)
 		(a->caller.uid == ret_dir->uid && !(ret_dir->mode & S_IWOTH)));
 }
 
-/* The file exists here from now on, and on the cluster soon. */
+/* Creates the file only in this mount, and replies; a later save creates it on the cluster. false:
+ * the creation cannot be deferred. */
 static bool make_later(struct mount_request *a, uint64_t session)
 {
 	struct fs_attr directory;

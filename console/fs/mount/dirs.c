@@ -178,7 +178,7 @@ static bool count_own(struct cached_dir *k, const struct fs_attr *directory, uin
 	return true;
 }
 
-/* In place of the one that was not used for the longest time. */
+/* Starts a new cache entry for the directory, evicting the least recently used one if necessary. */
 static struct cached_dir *begin(struct dirs *f, const struct fs_attr *directory, uint64_t asked_us)
 {
 	struct cached_dir *k = find(f, directory->ino);
@@ -208,7 +208,7 @@ void dirs_know(struct mount *m, const struct fs_attr *directory, const struct sl
 
 	pthread_mutex_lock(&f->lock);
 	struct cached_dir *k = find(f, directory->ino);
-	/* An answer that was overtaken tells nothing new. */
+	/* Ignore a listing that is older than the cached generation. */
 	if (!k || k->attr.generation <= directory->generation) {
 		k = begin(f, directory, asked_us);
 		k->whole = true;
@@ -270,7 +270,8 @@ bool dirs_seen(struct mount *m, const struct fs_attr *directory, uint64_t asked_
 		k->attr = *directory;
 	if (same && asked_us > k->good_us)
 		k->good_us = asked_us;
-	/* A change of this mount that is on its way may explain it; that confirms it again. */
+	/* A newer generation makes the entry unconfirmed. If a pending change of this mount has
+	 * caused it, the response to that change confirms the entry again. */
 	if (k && directory->generation > k->attr.generation)
 		k->good_us = 0;
 	pthread_mutex_unlock(&f->lock);

@@ -27,24 +27,25 @@ struct dirs *dirs_new(void);
 /* i->making is filled in, and stays so until dirs_made. */
 void dirs_making(struct mount *m, struct inode *i);
 void dirs_made(struct mount *m, struct inode *i);
-/* Finds one that was created before that time, and adds a reference. With name NULL any in that
- * directory, and with parent 0 any at all. NULL: there is none. */
+/* Finds a file with a deferred creation from before_us or earlier, and adds a reference. `name`
+ * NULL matches any name, and `parent` 0 any directory. NULL: there is none. */
 struct inode *dirs_find_making(struct mount *m, uint64_t parent, const char *name,
 			       uint64_t before_us);
 
 /* This mount has made the directory, or read all of it at that generation: `names_n` names. */
 void dirs_know(struct mount *m, const struct fs_attr *directory, const struct slice *names,
 	       size_t names_n, uint64_t asked_us);
-/* This mount's own change, which made the directory what it is: a name went, another came; NULL:
- * none. */
+/* Records a change by this mount; `directory` has the attributes after it. `went` is the removed
+ * name and `came` the added one; either may be NULL. */
 void dirs_changed(struct mount *m, const struct fs_attr *directory, const char *went,
 		  const char *came, uint64_t asked_us);
-/* This mount has changed what a name stands for; dirs_changed calls this. The date of the inode is
- * not enough, because another host may have replaced the one that the name had before. */
+/* Records the time at which this mount changed what a name refers to; dirs_changed calls this. The
+ * inode's timestamp is not enough: another host may have replaced the name's previous inode. */
 void dirs_date_name(struct mount *m, uint64_t ino, const char *name);
-/* Whether it may have done so since a request of that time. */
+/* Whether this mount may have changed the name since a request that was sent at asked_us. */
 bool dirs_name_changed_since(struct mount *m, uint64_t ino, const char *name, uint64_t asked_us);
-/* An answer to a request of that time. Returns whether only this mount has changed it. */
+/* Takes the directory's attributes from a request that was sent at asked_us. Returns whether the
+ * cache is still current, i.e. only this mount has changed the directory. */
 bool dirs_seen(struct mount *m, const struct fs_attr *directory, uint64_t asked_us);
 void dirs_forget(struct mount *m, uint64_t ino);
 /* Returns when a request last confirmed the directory's attributes; 0: they are not known. */

@@ -32,7 +32,8 @@ static void ask_open(struct mount_request *a)
 	ask_start(a, ops, a->name[0] ? 2 : 1);
 }
 
-/* The kernel has the size, and has checked the permissions, from what was fetched ahead. */
+/* Does the name still lead to the same, unchanged file? The kernel has taken the size, and checked
+ * the permissions, from prefetched attributes. */
 static bool is_as_listed(const struct mount_request *a, const struct fs_reply *found)
 {
 	return !found->error && found->attr.ino == a->ino &&

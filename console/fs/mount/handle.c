@@ -84,7 +84,7 @@ void handle_close(struct handle *take_handle)
 static void released(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		     const struct err *why)
 {
-	/* If this was in vain, the end of the session does it. */
+	/* If the request failed, the file is released when the session ends. */
 	(void)ctx, (void)status, (void)replies, (void)n, (void)why;
 }
 

@@ -161,7 +161,8 @@ enum learned inode_learn(struct inode *i, const struct fs_attr *attr, uint64_t a
 
 	if (!i->learned_us && inode_changed_since(i->mount, i->ino, asked_us))
 		return LEARN_NEVER;
-	/* Only answers that overlap are compared: after a restore, the newest has an old date. */
+	/* Versions are compared only if the request overlapped the previous answer. A later request
+	 * always wins, since a restore sets generations and times back. */
 	if (same || (i->learned_us >= asked_us && !is_newer(attr, &i->cluster))) {
 		if (asked_us > i->asked_us && (i->asked_us || asked_us > i->learned_us))
 			i->asked_us = asked_us;

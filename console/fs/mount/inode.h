@@ -22,7 +22,7 @@
 /* Somebody who waits for a save, a map or the kernel's cache. */
 struct inode_waiter {
 	struct inode_waiter *next;
-	uint64_t want; /* `changes` */
+	uint64_t want; /* the value of `changes` that must be saved */
 	int error;     /* set before `done`, which is called without any lock */
 	void (*done)(struct inode_waiter *w);
 };
@@ -59,9 +59,9 @@ struct inode {
 	struct mount *mount;
 
 	pthread_mutex_t lock;
-	uint64_t id; /* as the cluster knows it. Another one if somebody made the same name first */
+	uint64_t id; /* as the cluster knows it; not `ino` if another host created the name first */
 	uint32_t handles;
-	uint64_t bare_us; /* it had no extended attribute for capabilities then */
+	uint64_t bare_us; /* when it was last known to have no capabilities xattr; 0: unknown */
 	bool created;	  /* by this mount, and not closed, synced or locked since */
 	bool held;	  /* it has lost a name, and the cluster keeps it for this session */
 	bool gone;
@@ -113,10 +113,11 @@ struct inode {
 struct inode *inode_get(struct mount *m, uint64_t ino, bool make);
 struct inode *inode_ref(struct inode *i);
 void inode_put(struct inode *i);
-/* Walks a slot of the table, from NULL to NULL, and moves the reference along. */
+/* Iterates over a hash slot: pass NULL first; returns NULL at the end. Releases take_inode, and
+ * returns the next inode with a reference. */
 struct inode *inode_next(struct mount *m, size_t slot, struct inode *take_inode);
 
-/* The dates of struct mount. inode_date_change sets both. */
+/* Set and test mount.changed_us and mount.used_us. inode_date_change sets both. */
 void inode_date_change(struct mount *m, uint64_t ino);
 void inode_date_use(struct mount *m, uint64_t ino);
 bool inode_changed_since(struct mount *m, uint64_t ino, uint64_t asked_us);
@@ -152,7 +153,7 @@ int64_t inode_now_ns(void);
 
 /* Adds `w` to a list of those whose wait is over. */
 void inode_ready(struct inode_waiter *w, int error, struct inode_waiter **ready);
-/* Calls them. Without any lock. */
+/* Calls `done` for each waiter in the list. No lock may be held. */
 void inode_tell(struct inode_waiter *ready);
 
 #endif

@@ -1,11 +1,11 @@
 /* Reading directories.
  *
- * The cluster gives LISTING_PAGE entries at a time, and the next page is asked for while the kernel
- * takes those of the last one. An entry's offset is its number in the listing, counted from 1, with
- * "." and "..": the kernel goes on behind any that it was given, also after rewinding to it. So
- * pages are kept, at most LISTING_BYTES_MAX of them. Of older ones only the name before them is, by
- * which they are read again: then an offset in the middle of one may be wrong by what was removed
- * or added there. What changes elsewhere never matters.
+ * The cluster returns LISTING_PAGE entries at a time, and the next page is prefetched while the
+ * kernel reads the current one. An entry's offset is its number in the listing, counted from 1 and
+ * including "." and "..". The kernel may continue after any offset that it was given, also an
+ * earlier one, so up to LISTING_BYTES_MAX of pages are kept. For an evicted page only the preceding
+ * name is kept, from which the page is read again. Offsets within that page may then be off by the
+ * entries removed or added there; changes in other pages never matter.
  *
  * Entries come with their attributes while there are few, for the lookups that follow (lookup.h).
  * The kernel does not get them with READDIRPLUS: it would take a page that was fetched earlier for
@@ -102,7 +102,7 @@ static bool add_page(struct dir_listing *l, uint64_t first, struct slice before)
 
 /* --- pages --- */
 
-/* Does an entry belong to the page behind p? That happens when p is read again. */
+/* Does the name belong to a page after p? That can happen when p is read again. */
 static bool is_behind(const struct dir_listing *l, const struct dir_page *p, struct slice name)
 {
 	if (p == &l->pages[l->n - 1])
@@ -179,7 +179,7 @@ static void listed(void *ctx, int status, const struct fs_reply *replies, size_t
 	struct dir_page *p = l->asking < l->n ? &l->pages[l->asking] : NULL;
 	l->asking = SIZE_MAX;
 	int error = status ? volume_errno(why) : replies[0].error;
-	/* Without a page the kernel has begun anew meanwhile. */
+	/* p is NULL if the kernel has restarted the listing meanwhile. */
 	if (!error && p && !p->places) {
 		p->generation = replies[0].attr.generation;
 		error = take_page(l, p, &replies[0]);

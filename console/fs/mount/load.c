@@ -25,10 +25,10 @@ struct mount_read {
 	struct inode *inode;
 	uint64_t offset;
 	size_t size;
-	bool gone; /* a chunk is nowhere */
+	bool gone; /* a chunk was not found on any node */
 	bool again;
 	bool checks_end;  /* the end of the file is asked for before a short read */
-	atomic_uint left; /* parts, and one for who starts them */
+	atomic_uint left; /* parts still loading, plus one while they are being started */
 	atomic_int error; /* ERR_* */
 	uint8_t *to;	  /* NULL: a single part, which is answered as it comes */
 };
@@ -223,7 +223,7 @@ static void part_done(struct mount_read *r)
 		answer_error(r, error);
 		return;
 	}
-	/* Others may have replaced what it was looking for. */
+	/* A chunk is missing, perhaps because the file has changed: retry once with a new map. */
 	r->again = true;
 	free(r->to);
 	r->to = NULL;

@@ -172,7 +172,7 @@ static void pause_for_retry(struct mount_lock *k)
 	pthread_mutex_unlock(&l->lock);
 }
 
-/* Those that pause for a lock of this inode try again now. */
+/* Makes the waiting lock requests for this inode retry at once. */
 static void wake(struct mount_locks *l, const struct inode *i)
 {
 	pthread_mutex_lock(&l->lock);
@@ -187,7 +187,7 @@ static void released(struct mount_lock *k, int status)
 {
 	void (*then)(void *ctx) = k->then;
 
-	/* The close does not wait any longer. */
+	/* After a temporary failure, let close() return, and retry in the background. */
 	if (status && status != ERR_AUTH && status != ERR_NOT_FOUND) {
 		k->then = NULL;
 		if (then)

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <xxhash.h>
 
-#define WALK_BEGINS 4 /* names that were asked for one by one */
+#define WALK_BEGINS 4 /* single lookups in a directory before prefetching begins */
 #define AHEAD_LEAST 64
 #define AHEAD_MOST 512
 #define AHEAD_WAYS 8	  /* places that an entry can have */
@@ -25,7 +25,7 @@ struct lookup_sequence {
 
 struct thread {
 	pid_t id;
-	uint64_t since_us; /* what was fetched earlier is not for it */
+	uint64_t since_us; /* entries prefetched before this time are not used */
 	struct mount_lookup last;
 	struct lookup_sequence walk;
 	uint64_t run_dir, run_until_us; /* it is creating files there */
@@ -154,7 +154,8 @@ void lookup_listed(struct mount *m, pid_t thread, uint64_t parent, struct slice 
 	leave(m);
 }
 
-/* Telling the kernel dates the inode, so each entry is used once. */
+/* Answers a lookup from a prefetched entry, if there is a valid one. The reply updates the inode's
+ * used_us, so each entry is used only once. */
 static bool answer_ahead(fuse_req_t req, struct mount *m, uint64_t parent, const char *name)
 {
 	pid_t thread = fuse_req_ctx(req)->pid;
@@ -238,7 +239,7 @@ static bool answer_missing(fuse_req_t req, struct mount *m, uint64_t parent, con
 
 /* --- asking --- */
 
-/* With a session, the cluster also checks that: so an open knows if it has ended. */
+/* Unless `session` is 0, the cluster also validates it, so that an open notices if it has ended. */
 static void ask_name(struct mount_request *a, uint64_t session, uint32_t ahead)
 {
 	struct fs_op ops[2] = {
@@ -269,7 +270,8 @@ static void answer_lookup(struct mount_request *a, int error, const struct fs_re
 		ask_name(a, 0, 0);
 		return;
 	}
-	/* Without its directory the name is not missing: the path may lead to another one now. */
+	/* If the directory itself is gone, do not report the name as missing: the path may lead to
+	 * another directory now. */
 	if (error && (error != ENOENT || r[1].error)) {
 		ask_fail(a, error);
 		return;

@@ -63,9 +63,9 @@ struct mount {
 	 * are synchronous until one succeeds. */
 	atomic_bool lacks_space;
 
-	/* By inode number, which may collide: when this mount last completed a change of it, and
-	 * when it last did that or told the kernel about it. The latter also dates names (dirs.h).
-	 */
+	/* Timestamps, hashed by inode number (which may collide). changed_us: when this mount last
+	 * completed a change of the inode. used_us: when it last did that or reported the inode to
+	 * the kernel; it also has the timestamps of names (dirs.h). */
 	_Atomic uint64_t changed_us[MOUNT_DATES], used_us[MOUNT_DATES];
 
 	pthread_mutex_t table_lock;

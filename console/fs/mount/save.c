@@ -81,7 +81,7 @@ static void fail(struct inode *i, int error, const char *why, struct inode_waite
 
 void save_check_session(struct inode *i, uint64_t session, struct inode_waiter **ready)
 {
-	/* A request that is on its way may have arrived in time. */
+	/* Not while a save is in flight: it may have arrived before the session ended. */
 	if (!inode_is_saved(i) && !i->busy && i->session && i->session < session)
 		fail(i, EIO, "the mount's session has ended", ready);
 }

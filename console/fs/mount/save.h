@@ -38,7 +38,7 @@ void save_check_session(struct inode *i, uint64_t session, struct inode_waiter *
 
 /* An errno if it failed. */
 int save_now(struct inode *i);
-/* The number under which the cluster knows the file, which it does when this returns. */
+/* Returns the cluster's inode number for the file. A deferred creation is saved first. */
 uint64_t save_id(struct mount *m, uint64_t ino);
 /* Files that are being created (as dirs_find_making selects them) exist on the cluster after
  * this. An error will be told at their close. */

@@ -59,7 +59,7 @@ static struct fuse_lowlevel_ops all_operations(void)
 	return ops;
 }
 
-/* The kernel reads files ahead of programs, further than it does by itself. */
+/* Raises the kernel's read-ahead for this mount to READ_AHEAD_KB. */
 static void read_further_ahead(dev_t device)
 {
 	char path[64];
@@ -69,7 +69,7 @@ static void read_further_ahead(dev_t device)
 		 minor(device));
 	f = fopen(path, "w");
 	if (!f)
-		return; /* only root may: it works without, too */
+		return; /* needs root; the mount also works without it */
 	fprintf(f, "%d\n", READ_AHEAD_KB);
 	fclose(f);
 }

@@ -28,8 +28,8 @@ static size_t overwrite(struct inode *i, const uint8_t *p, size_t n, uint64_t of
 	return n;
 }
 
-/* If somebody waits for bytes that are overwritten before they are saved, he must wait for the new
- * ones: else neither would be there. */
+/* If this write overwrites unsaved bytes while a save is wanted, that save must include the new
+ * bytes. Otherwise it would complete with neither the old nor the new ones. */
 static void follow_wanted(struct inode *i, size_t n, uint64_t offset)
 {
 	if (i->saved >= i->wanted)
@@ -185,8 +185,8 @@ static bool write_directly(struct inode *i, struct mount_write *w, uint64_t from
 	return true;
 }
 
-/* Locks the inode when it has no unsaved writes of the other kind. Returns an error that this
- * handle has not been told by a write yet. */
+/* Locks the inode, after saving unsaved writes of the other kind (appends or fixed offsets).
+ * Returns a save error that no write on this handle has reported yet, or 0. */
 static int begin(struct handle *h, bool appends, bool mapped)
 {
 	struct inode *i = h->inode;
