@@ -52,6 +52,4 @@ const struct returned *results_evaluated(const struct results *all);
 /* The same for the sizes of tables (show/schema_sizes.c). */
 #define RESULTS_SIZES (UINT32_MAX - 2)
 
-/* And for mysql.user (show/schema_locks.c). */
-
 #endif

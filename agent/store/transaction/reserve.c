@@ -216,7 +216,7 @@ static struct schema_table *find_reserved(struct run *run, const char *name)
 /* Inserts or deletes the placeholder row. Foreign keys are off meanwhile, because SQLite would
  * search for rows that refer to it. The placeholder itself is not recorded, but rows that full-text
  * tables write out during this statement are. */
-static int run_suppressly(struct run *run, const struct schema_table *t, sqlite3_stmt *stmt,
+static int run_suppressed(struct run *run, const struct schema_table *t, sqlite3_stmt *stmt,
 			  int64_t rowid, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
@@ -246,7 +246,7 @@ int reserve_insert(struct run *run, struct statement *st, struct err *e)
 	struct relations *r = t ? t->relations : NULL;
 	int64_t rowid = r ? r->reserved : 0;
 	struct err ignored;
-	bool placed = r && run_suppressly(run, t, r->place, rowid, &ignored) == 0 &&
+	bool placed = r && run_suppressed(run, t, r->place, rowid, &ignored) == 0 &&
 		      sqlite3_changes(run->c->db) > 0;
 	run->c->internal = internal;
 	if (!placed)
@@ -258,7 +258,7 @@ int reserve_insert(struct run *run, struct statement *st, struct err *e)
 	int code = run_write_step(run, st, &ignored);
 	run->c->internal = true;
 	sqlite3_reset(st->stmt);
-	int lost = run_suppressly(run, t, r->remove, rowid, e);
+	int lost = run_suppressed(run, t, r->remove, rowid, e);
 	run->c->internal = internal;
 	if (lost || (!code && run->changed > 0))
 		return lost;

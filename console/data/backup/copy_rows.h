@@ -14,8 +14,8 @@
  * missing. Triggers that only maintain a full-text or other virtual table always run.
  *
  * Tables and columns are matched by their permanent ids, so they may have been renamed. Where the
- * file's ids mean nothing in the namespace, or an object was dropped and created again, they are
- * matched by name.
+ * file's ids mean nothing in the namespace, or a table was dropped and created again, they are
+ * matched by name. A new column with a dropped one's name does not get its values.
  *
  * A table that was dropped is created again, with its indexes and triggers.
  *
@@ -125,8 +125,7 @@ int copy_rows_read_ids(struct copy_rows *m, struct err *e);
 int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
 			 struct copy_rows_table *t, struct err *e);
 const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_rows_table *t,
-				  const struct texts *file, const struct texts *live,
-				  const char *name);
+				  const struct texts *live, const char *name);
 
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e);
 void texts_done(struct texts *t);

@@ -162,7 +162,7 @@ static int pass_row(struct look *l, enum copy_rows_state state, struct slice row
 		return err_set(
 			e, ERR_REFUSED,
 			"table %s: the type of column %s has changed, and a value in the file "
-			"cannot be converted to it; " ALTER_A_COPY,
+			"cannot be converted to it without ALTER TABLE; " ALTER_A_COPY,
 			l->t->name, unfit);
 	if (written && l->t->rules && l->t->rules->obstacle[0])
 		return err_set(e, ERR_REFUSED,

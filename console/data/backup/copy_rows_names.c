@@ -67,16 +67,11 @@ static const char *name_with(const json_t *ids, int64_t table, const struct text
 	return NULL;
 }
 
-/* Returns the namespace's table or column of this name. NULL: there is none, or its id shows that
- * it is one of the file's objects, possibly under another name. */
-static const char *namesake(const struct copy_rows *m, int64_t table, const struct texts *file,
-			    const struct texts *live, const char *name)
+/* Whether the namespace has a table of this name that is not one of the file's tables. */
+static bool has_namesake(const struct copy_rows *m, const struct texts *file, const char *name)
 {
-	size_t at = texts_find(live, name);
-
-	if (at == live->n || name_with(m->file_ids, table, file, id_of(m->live_ids, table, name)))
-		return NULL;
-	return live->at[at];
+	return texts_find(&m->live_tables, name) < m->live_tables.n &&
+	       !name_with(m->file_ids, 0, file, id_of(m->live_ids, 0, name));
 }
 
 /* A new table with the old name is preferred to the renamed original, because tools rebuild a table
@@ -88,7 +83,7 @@ int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
 	int64_t id = id_of(m->file_ids, 0, t->file_name);
 	const char *name = t->file_name;
 
-	if (m->has_ids && !namesake(m, 0, file, live, name)) {
+	if (m->has_ids && !has_namesake(m, file, name)) {
 		const char *renamed = name_with(m->live_ids, 0, live, id);
 		if (!renamed && texts_find(live, name) < live->n)
 			return err_set(
@@ -103,11 +98,9 @@ int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
 }
 
 const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_rows_table *t,
-				  const struct texts *file, const struct texts *live,
-				  const char *name)
+				  const struct texts *live, const char *name)
 {
 	if (!t->id)
 		return texts_find(live, name) < live->n ? live->at[texts_find(live, name)] : NULL;
-	const char *now = name_with(m->live_ids, t->id, live, id_of(m->file_ids, t->id, name));
-	return now ? now : namesake(m, t->id, file, live, name);
+	return name_with(m->live_ids, t->id, live, id_of(m->file_ids, t->id, name));
 }

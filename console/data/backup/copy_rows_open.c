@@ -148,7 +148,7 @@ static int pair_columns(const struct copy_rows *m, struct copy_rows_table *t,
 	int rc = sources ? 0 : err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
 
 	for (size_t i = 0; i < file->n && !rc; i++) {
-		const char *now = copy_rows_find_column(m, t, file, &live->all, file->at[i]);
+		const char *now = copy_rows_find_column(m, t, &live->all, file->at[i]);
 		if (now)
 			sources[texts_find(&live->all, now)] = file->at[i];
 		else if (texts_find(&live->generated, file->at[i]) == live->generated.n)

@@ -57,6 +57,20 @@ static bool lists(const struct texts *t, struct slice name)
 	return false;
 }
 
+/* A copy does not run the triggers that compute generated columns: it writes the file's values. */
+static bool file_has_values(const struct copy_rows_rules *r, const struct copy_rows_table *t,
+			    const struct my_column *generated)
+{
+	for (size_t i = 0; i < t->columns.n; i++) {
+		if (!my_name_eq(slice_str(t->columns.at[i]), generated->name))
+			continue;
+		uint32_t old = my_table_column(&r->old, slice_str(t->file_columns.at[i]));
+		return old != UINT32_MAX &&
+		       slice_eq(r->old.columns[old].generated, generated->generated);
+	}
+	return !lists(&t->added, generated->name); /* or else SQLite computes it */
+}
+
 int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_table *t,
 			const char *old_sql, const char *new_sql,
 			const struct texts *without_default, struct err *e)
@@ -80,8 +94,12 @@ int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_ro
 	for (uint32_t i = 0; i < r->now.columns_n; i++) {
 		const struct my_column *c = &r->now.columns[i];
 		examine_check(r, new_sql, c->name, c->check);
-		if (c->flags & MY_DEFAULT_IS_SQL && lists(&t->added, c->name) &&
-		    lists(without_default, c->name))
+		bool needs_default = c->flags & (MY_DEFAULT_IS_SQL | MY_NOT_NULL) &&
+				     !(c->flags & MY_AUTO_INCREMENT) && lists(&t->added, c->name);
+		if (c->generated.n && !file_has_values(r, t, c))
+			snprintf(r->obstacle, sizeof r->obstacle,
+				 "the new or changed expression %.*s", SHOWN(c->generated));
+		else if (needs_default && lists(without_default, c->name))
 			snprintf(r->obstacle, sizeof r->obstacle,
 				 "the default of the new column %.*s", SHOWN(c->name));
 	}

@@ -2,7 +2,8 @@
  * through the native protocol, so it must observe them itself:
  *
  *   - a unique key in a collation that ignores accents and case, for which SQLite has only NOCASE;
- *   - a CHECK or a default that calls a function which SQLite lacks.
+ *   - a CHECK or a default that calls a function which SQLite lacks;
+ *   - a generated column.
  *
  * Threads: one.
  */

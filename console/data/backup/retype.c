@@ -1,5 +1,6 @@
 #include "console/data/backup/retype.h"
 
+#include "common/mysql/collation.h"
 #include "common/mysql/number.h"
 #include "common/mysql/schema/table.h"
 #include "common/mysql/stored.h"
@@ -69,15 +70,28 @@ void retype_free(struct retype *r)
 	free(r);
 }
 
+static bool is_utf8(struct my_type t)
+{
+	const struct my_collation *c = collation_of(t.collation);
+
+	return t.base == MY_JSON || (c && slice_begins(slice_str(c->charset), "utf8"));
+}
+
 /* Whether the value alone determines the result. ALTER TABLE converts a TIMESTAMP in its session's
- * time zone, and an ENUM, SET or BIT by rules that need the old type. */
+ * time zone. Its rules for ENUM, SET, BIT, ZEROFILL and the bytes of a text need both types. */
 static bool is_convertible(const struct change *c)
 {
 	if (c->from.base == MY_UNKNOWN)
 		return true;
 	if (c->from.base == MY_ENUM || c->from.base == MY_SET)
 		return my_type_text(c->to);
-	if (c->from.base == MY_BIT)
+	if (my_type_number(c->from) && (c->to.base == MY_ENUM || c->to.base == MY_SET))
+		return false;
+	if (my_type_text(c->from) && my_type_binary(c->to))
+		return is_utf8(c->from);
+	if (my_type_binary(c->from) && my_type_text(c->to))
+		return is_utf8(c->to);
+	if (c->from.base == MY_BIT || c->from.zerofill)
 		return my_type_number(c->to);
 	return (c->from.base == MY_TIMESTAMP) == (c->to.base == MY_TIMESTAMP);
 }
@@ -113,8 +127,11 @@ bool retype_value(struct retype *r, size_t column, struct value *v)
 	const struct change *c = &r->columns[column];
 	if (!is_convertible(c))
 		return false;
-	struct value stored = stored_value(&c->to, decode(r, &c->from, *v), my_type_number(c->from),
-					   &r->room, &fault);
+	struct value old = decode(r, &c->from, *v);
+	/* A FLOAT is stored as its shortest decimal, but a wider type gets its binary value. */
+	if (c->from.base == MY_FLOAT && old.type == VALUE_REAL && my_type_number(c->to))
+		old.r = (float)old.r;
+	struct value stored = stored_value(&c->to, old, my_type_number(c->from), &r->room, &fault);
 	if (fault.number || !buf_ok(&r->room))
 		return false;
 	*v = stored;

@@ -11,6 +11,7 @@ struct undo_step {
 	uint32_t slot;
 	bool adds;
 	bool integers; /* it converts one integer type to another */
+	int64_t fits;  /* then all from 1 up to this are known to stay as they are */
 	bool repeats;  /* equal inputs have equal results */
 	struct buf sql;
 	uint32_t *inputs, inputs_n; /* slots */
@@ -191,12 +192,16 @@ int undo_shape_convert(struct undo_shape *s, enum undo_side side, bool fills, st
 		struct undo_cell *cell = &slot->cells[side];
 		if (slot->skipped || slot->unfit || !(x->adds ? fills : cell->known))
 			continue;
-		/* The table's constraints will check the range. */
-		if (x->integers && cell->value.type == VALUE_INT && cell->value.i > 0)
+		int64_t positive = x->integers && cell->value.type == VALUE_INT ? cell->value.i : 0;
+		if (positive > 0 && positive <= x->fits)
 			continue;
 		if (evaluate(s, x, side, caller, namespace, e))
 			return e->code;
 		slot->unfit = x->last[side].unfit;
+		/* The maximum of every integer type is a power of two, less one. */
+		if (positive > 0 && !slot->unfit && value_eq(&cell->value, &x->last[side].value))
+			while (x->fits < positive)
+				x->fits = 2 * x->fits + 1;
 		if (!slot->unfit)
 			*cell = (struct undo_cell){true, x->last[side].value};
 	}

@@ -168,13 +168,29 @@ static int print_counts(struct undo *u, FILE *f, const struct undo_table *t, str
 			between = ", ";
 		}
 	}
-	fputs(between[0] == ':' ? ": no net change\n" : "\n", f);
+	if (between[0] == ':')
+		fputs(t->dropped.len ? ": nothing that can be restored" : ": no net change", f);
+	fputs("\n", f);
 	for (struct rd r = rd_of(buf_slice(&t->dropped)); rd_left(&r);) {
 		fputs("    column ", f);
 		display_put(f, rd_bytes(&r), SIZE_MAX);
 		fputs(" was dropped since, so its old values cannot be restored\n", f);
 	}
 	return 0;
+}
+
+void undo_show_namesakes(const struct undo *u)
+{
+	for (uint32_t i = 0; i < u->tables.n; i++) {
+		const struct undo_table *t = u->tables.all[i];
+		if (!t->has_namesake)
+			continue;
+		fputs("drover undo: warning: the transaction's table is now called ", stderr);
+		display_put(stderr, slice_str(t->name), SIZE_MAX);
+		fputs("; rows that were copied to the current ", stderr);
+		display_put(stderr, slice_str(t->logged_name), SIZE_MAX);
+		fputs(" are not undone\n", stderr);
+	}
 }
 
 int undo_show_plan(struct undo *u, FILE *f, struct err *e)

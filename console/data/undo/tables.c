@@ -278,6 +278,24 @@ int undo_tables_add(struct undo_tables *ts, struct slice name, struct undo_table
 	return query(ts, *ret_table, foreign_query, take_foreign_keys, e);
 }
 
+int undo_table_set_logged_name(struct undo_table *t, struct slice name, struct err *e)
+{
+	const struct value parameter = value_text(name);
+	const struct client_statement statement = {slice_str(table_query), &parameter, 1};
+	struct sql_result rows;
+	struct buf body;
+
+	if (!(t->logged_name = copy_of(name)))
+		return no_memory(e);
+	if (slice_is(name, t->name))
+		return 0;
+	buf_init(&body, SQL_ANSWER_BYTES_MAX);
+	int rc = ask_rows(t->all->caller, t->all->namespace, &statement, &body, &rows, e);
+	t->has_namesake = !rc && rows.rows_n;
+	buf_done(&body);
+	return rc;
+}
+
 bool undo_key_overlaps(const struct undo_key *k, const struct undo_cell *row)
 {
 	for (uint32_t i = 0; i < k->n; i++)

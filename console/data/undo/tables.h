@@ -35,6 +35,7 @@ struct undo_table {
 	bool exists, is_shadow;
 	bool changed;	   /* by the transaction */
 	char *logged_name; /* its name at the time of that transaction */
+	bool has_namesake; /* another table has that name now */
 	struct undo_column *columns;
 	uint32_t declared_n;
 	uint32_t width;		  /* with a hidden rowid */
@@ -75,6 +76,7 @@ struct undo_table *undo_tables_find(const struct undo_tables *ts, struct slice n
 /* Adds a table that the transaction has changed, unless that was done. It need not exist. */
 int undo_tables_add(struct undo_tables *ts, struct slice name, struct undo_table **ret_table,
 		    struct err *e);
+int undo_table_set_logged_name(struct undo_table *t, struct slice name, struct err *e);
 
 uint32_t undo_table_column(const struct undo_table *t, struct slice name); /* or UNDO_NO_COLUMN */
 

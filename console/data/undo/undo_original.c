@@ -63,14 +63,23 @@ struct original {
 	bool lacks_values;
 };
 
+/* For a per-user table, `notes` names notes@alice too. */
+static bool is_named(struct slice table, const char *name)
+{
+	size_t owner = user_shard_owner(table).n;
+
+	return slice_is(table, name) ||
+	       (owner && slice_is(slice_of(table.p, table.n - owner - 1), name));
+}
+
 /* A table may be named as it was called then, or as it is now. */
 static bool is_selected(const struct undo *u, const struct change_line *l, struct slice table)
 {
 	size_t at = 0;
 
 	for (const char *name; (name = cli_next(u->cli, "table", &at));)
-		if (slice_is(table, name) ||
-		    slice_is(undo_walk_end(undo_walk_of(u, l, table)).table, name))
+		if (is_named(table, name) ||
+		    is_named(undo_walk_end(undo_walk_of(u, l, table)).table, name))
 			return true;
 	return !cli_given(u->cli, "table") &&
 	       !own_table_is(table, OWN_MERGE_STATE | OWN_MIGRATION | OWN_SQLITE);
@@ -108,9 +117,7 @@ static int add_table(struct undo *u, const struct change_line *l, struct slice n
 			       "it has changed %s, a part of a full-text or R-tree table; undo its "
 			       "other tables with --table, and then rebuild that one",
 			       t->name);
-	if (!t->logged_name && !(t->logged_name = strndup((const char *)name.p, name.n)))
-		return err_set(e, ERR_NOMEM, "no memory for a table's name");
-	return 0;
+	return t->logged_name ? 0 : undo_table_set_logged_name(t, name, e);
 }
 
 /* Notes schema changes. A table that is rebuilt is dropped too, and another is renamed to it. */
@@ -239,7 +246,8 @@ static bool has_changed(const struct undo *u, const char *name)
 {
 	for (uint32_t i = 0; i < u->tables.n; i++) {
 		const struct undo_table *t = u->tables.all[i];
-		if (t->changed && (!strcasecmp(t->name, name) || !strcasecmp(t->logged_name, name)))
+		if (t->changed && (is_named(slice_str(t->name), name) ||
+				   is_named(slice_str(t->logged_name), name)))
 			return true;
 	}
 	return false;

@@ -166,9 +166,9 @@ static json_t *undo_reach(struct cli *cli, const struct cluster_view *view,
 	if (rc)
 		buf_put_text(b, "undo: its reach is unknown, since a log cannot be read\n");
 	else if (since_us)
-		buf_printf(b, "undo: reaches back to %.19sZ\n", since);
+		buf_printf(b, "undo: the history reaches back to %.19sZ\n", since);
 	else
-		buf_put_text(b, "undo: reaches back to the first transaction\n");
+		buf_put_text(b, "undo: the history reaches back to the first transaction\n");
 	return rc ? NULL : json_pack("{s:s?}", "since", since_us ? since : NULL);
 }
 

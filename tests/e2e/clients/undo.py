@@ -186,7 +186,7 @@ def user_shard():
     cluster.native("CREATE TABLE notes(id INTEGER PRIMARY KEY, n) WITH (TYPE = 'USER')", db.name)
     cluster.native("INSERT INTO notes VALUES(1, 1); DELETE FROM notes", db.name)
     [found] = search("notes", "op:delete")
-    cluster.run("undo", found["index"], "-d", found["table"].split(".")[0], "--yes")
+    cluster.run("undo", found["index"], "-d", found["table"].split(".")[0], "--table", "notes", "--yes")
     check("it undoes a per-user table's transaction", db.read("SELECT * FROM notes"), [(1, 1)])
     cluster.native("DROP TABLE notes", db.name)
     at = {found["table"]: found["position"] for found in search("table:mail.notes", "drop")}

@@ -8,6 +8,7 @@ import itertools
 import json
 import os
 import random
+import subprocess
 import sys
 
 from cluster import Cluster, Rejected, attempt, check, check_error, eventually, tolerate
@@ -183,8 +184,8 @@ def play(h):
     # Later writes have changed or moved the other rows of the backup.
     h.both(f"DELETE FROM {h.table} WHERE uid > {EARLY[-1]}")
     h.run(WRONG, f"DELETE FROM {h.table}")
-    if tolerate("the default of the new column", cluster.run, "restore", backup, "--into", WRONG, "--table",
-                first_name, "--yes", "--dry-run"):
+    if tolerate("the default of the new column|new or changed expression", cluster.run, "restore", backup,
+                "--into", WRONG, "--table", first_name, "--yes", "--dry-run"):
         cluster.run("restore", backup, "--into", WRONG, "--table", first_name, "--yes", allowed=(0, 3))
         h.run(WRONG, f"DELETE FROM {h.table} WHERE uid > {EARLY[-1]}")
         seen["restored"] += 1
@@ -230,6 +231,57 @@ def what_cannot_be_restored(sql):
         sql(change)
         check_error(f"it refuses after {change}", attempt(undo, position), f"(?s)exit code 8.*{reason}")
     check("a search shows TRUNCATE as it was written", search("truncate")[0]["values"], "TRUNCATE TABLE v")
+
+
+def narrowed_integers(sql):
+    values = [1, 64, 127, 128, 100, 1000, -129]
+    position = last_write(sql, "CREATE TABLE narrow(id INT PRIMARY KEY, v INT)",
+                          f"INSERT INTO narrow VALUES {', '.join(map(str, enumerate(values)))}",
+                          "UPDATE narrow SET v = 0")
+    sql("ALTER TABLE narrow MODIFY v TINYINT")
+    undo(position, status=(3,))
+    check("integers beyond a narrowed type are left alone", sql("SELECT v FROM narrow ORDER BY id"),
+          [(v if -128 <= v <= 127 else 0,) for v in values])
+
+
+def rebuilt_by_hand(sql):
+    position = last_write(sql, "CREATE TABLE live(id INT PRIMARY KEY)", "INSERT INTO live VALUES(1)")
+    sql("CREATE TABLE copied AS SELECT * FROM live")
+    sql("RENAME TABLE live TO kept, copied TO live")
+    done = subprocess.run([cluster.drover, "-c", cluster.ini, "undo", position, "-d", WRONG, "--yes"],
+                          capture_output=True, text=True, timeout=240, check=True)
+    check("an undo warns that another table has the name now",
+          "now called kept; rows that were copied to the current live are not undone" in done.stderr, True)
+
+
+def restores_that_alter_table_would_contradict(sessions):
+    """A restore gives the row that the twin has, or refuses."""
+    backup = os.path.join(work, "case.db")
+    for column, value, migration, refusal in (
+            ("INT", "1", "ADD g INT AS (v + 1) STORED", "new or changed expression"),
+            ("INT", "1", "ADD KEY((v + 1))", "new or changed expression"),
+            ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", "changed expression"),
+            ("INT AS (id * 2) STORED", "DEFAULT", "ADD n INT DEFAULT 4", None),
+            ("INT", "1", "ADD n INT NOT NULL", "the default of the new column n"),
+            ("INT", "1", "DROP v, ADD v INT DEFAULT 7", None),
+            ("INT", "2", "MODIFY v ENUM('3', '1', '2')", "cannot be converted"),
+            ("INT(5) ZEROFILL", "42", "MODIFY v VARCHAR(9)", "cannot be converted"),
+            ("VARCHAR(9) CHARSET latin1", "'é'", "MODIFY v VARBINARY(9)", "cannot be converted"),
+            ("FLOAT", "1.1", "MODIFY v DOUBLE", None)):
+        table = next(names)
+        for sql in sessions.values():
+            sql(f"CREATE TABLE {table}(id INT PRIMARY KEY, v {column})")
+            sql(f"INSERT INTO {table} VALUES(1, {value})")
+        cluster.backup(WRONG, backup)
+        sessions[WRONG](f"DELETE FROM {table}")
+        for sql in sessions.values():
+            sql(f"ALTER TABLE {table} {migration}")
+        outcome = attempt(cluster.run, "restore", backup, "--into", WRONG, "--table", table, "--yes")
+        what = f"a restore of {column} after {migration}"
+        if refusal:
+            check_error(f"{what} is refused", outcome, f"(?s)exit code 8.*{refusal}")
+        else:
+            check(what, *(sql(f"SELECT * FROM {table}") for sql in sessions.values()))
 
 
 def other_tables_of_the_same_name(sql):
@@ -289,6 +341,9 @@ def main():
         random_histories(sessions, mysql)
     check("every kind of migration, undos and restores occurred", len(+seen), 12)
     what_cannot_be_restored(sessions[WRONG])
+    narrowed_integers(sessions[WRONG])
+    rebuilt_by_hand(sessions[WRONG])
+    restores_that_alter_table_would_contradict(sessions)
     other_tables_of_the_same_name(sessions[WRONG])
     statements_between_rows()
     feeds_and_options(sessions[WRONG])
