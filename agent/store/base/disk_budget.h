@@ -29,12 +29,12 @@ struct disk_budget {
 	atomic_bool exhausted; /* little is left of its reserve */
 	atomic_bool stopped;   /* it accepts no write at all */
 	_Atomic enum disk_growth growth;
-	_Atomic int64_t usable_bytes; /* free, less the next three, at the last measurement */
+	_Atomic int64_t usable_bytes; /* last measured free space minus the next 3 fields */
 	_Atomic int64_t stop_bytes;   /* free space that no write may use */
 	_Atomic int64_t log_bytes;    /* the log's next segment */
 	_Atomic int64_t owed_bytes;   /* what checkpoints may add to the database files */
 	_Atomic int64_t scarce_bytes; /* with fewer usable bytes, space is scarce */
-	_Atomic int64_t voters_bytes; /* GROWTH_DENIED_BY_VOTERS: the least that these have free */
+	_Atomic int64_t voters_bytes; /* GROWTH_DENIED_BY_VOTERS: least free space among them */
 	_Atomic int64_t spare_bytes;  /* what a copy of a database must leave free */
 };
 

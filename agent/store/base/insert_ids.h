@@ -14,7 +14,7 @@
 struct insert_ids {
 	bool offered, offered_null, has_told;
 	int64_t largest, told;
-	int64_t generated; /* the first one; 0: none */
+	int64_t generated; /* the first generated id; 0: none */
 };
 
 struct insert_ids *insert_ids(void);

@@ -50,7 +50,7 @@ struct store_options {
 				      progress handler); 0: no limit */
 	uint32_t busy_ms_max;	   /* a write that occupies the writer longer continues offloaded
 				      (too_slow); 0: never */
-	bool (*late)(void *ctx);   /* decides that instead; called at each statement; or NULL */
+	bool (*late)(void *ctx);   /* replaces the busy_ms_max test at each statement; or NULL */
 	void *late_ctx;
 	const atomic_bool *mixed_libraries; /* see run/portable.h; NULL: never */
 	struct sqlite_gate sqlite;	    /* see schema/gate.h */

@@ -12,7 +12,7 @@
 enum store_change {
 	CHANGE_UNDECIDED,
 	CHANGE_PREPARED,
-	CHANGE_ON_WRITER, /* it cannot be prepared */
+	CHANGE_ON_WRITER, /* the change cannot be prepared in the background */
 };
 
 /* What the caller must do for a request after store_execute(). With ERR_BUSY the request was
@@ -39,8 +39,8 @@ struct store_request {
 	struct parts *parts;	 /* readers only; NULL: the results are returned whole (parts.h) */
 	bool needs_no_index;	 /* see reader_execute_many() */
 	bool read_only;		 /* run/read_only.h */
-	bool was_writable;	 /* it has been executed without that */
-	bool undoes;		 /* it is an admin's undo/undo_batch.h */
+	bool was_writable;	 /* an earlier try ran without `read_only` */
+	bool undoes;		 /* an admin's undo request (undo/undo_batch.h) */
 	/* An earlier attempt may have been executed, in an entry after `sent_after`. */
 	bool resent;
 	uint64_t sent_after;
@@ -75,7 +75,7 @@ struct store_request {
 	struct buf ids; /* out: transaction/generated.h; zeros at first; the caller frees it */
 	/* How long it took to apply a large transaction's writes again; 0: that was not needed. */
 	uint64_t resumed_us;
-	bool lacks_space; /* these two: run/budget.h */
+	bool lacks_space; /* this and space_waits: see run/budget.h */
 	unsigned space_waits;
 	/* Out: the request takes too long to let others wait. If `offload` is set, call
 	 * store_offload_run(), else store_transaction_read(). If it shared a read transaction with
@@ -88,7 +88,7 @@ struct store_request {
 	struct offload
 		*offload; /* the store's; NULL at first; call store_offload_leave() at the end */
 	bool large;	  /* it has overflowed an entry (large_write.h) */
-	bool without_old_values; /* it has exceeded a limit with them (rows/old_values.h) */
+	bool without_old_values; /* rows/old_values.h made it exceed a limit */
 	enum store_change change;
 	struct buf script; /* zeros at first; the caller frees it */
 };

@@ -83,7 +83,7 @@ struct footprint {
 /* Sets st->footprint, for a query or a write. */
 int footprint_of(struct schema *s, struct statement *st, const struct sql_descriptor *d,
 		 struct err *e);
-/* Completes it. */
+/* Adds the fields that come from the bytecode to st->footprint, if they are missing. */
 int footprint_tables(struct schema *s, struct statement *st, struct err *e);
 /* Whether it only looks up rows by unique keys, and returns or changes them. */
 bool footprint_is_point(const struct footprint *f);

@@ -16,7 +16,7 @@ int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
 /* Sets f->stmt, unless SQLite rejects the query, or it `limits` its rows but aggregates them. */
 int footprint_prepare_finder(struct schema *s, const char *sql, bool limits, struct finder *f,
 			     struct err *e);
-/* Returns 1 if the descriptor has filled the finders, 0 if it does not serve, or an error. */
+/* Returns 1 if the descriptor has filled the finders, 0 if it is not usable, or an error. */
 int footprint_read_access(struct schema *s, const struct sql_descriptor *d, struct footprint *f,
 			  struct err *e);
 /* Fills the finders, or sets f->opaque. */

@@ -36,17 +36,17 @@
 #define FSDB_LINKS_MAX 65000	/* hard links per file, as in ext4 */
 
 enum fsdb_key {
-	FSDB_FORMAT = 1, /* of these tables: 1 */
+	FSDB_FORMAT = 1, /* format version of these tables: 1 */
 	FSDB_COPIES = 2,
 	FSDB_TRASH_HOURS = 3,
 	FSDB_VOLUME = 4,
 	FSDB_NEXT_INODE = 5,
 	FSDB_LAST_SESSION = 6,
 	FSDB_WATCHED = 7,   /* when FS_EXPIRE last looked at the sessions */
-	FSDB_RESUMED = 8,   /* since when it has done so without a gap */
+	FSDB_RESUMED = 8,   /* since when FS_EXPIRE has run without a gap */
 	FSDB_QUOTA = 9,	    /* in bytes; 0: none */
 	FSDB_USED = 10,	    /* quota.h */
-	FSDB_PURGED = 11,   /* the trash period has ended for chunks that were unused by then */
+	FSDB_PURGED = 11,   /* chunks unused since this time are past their trash period */
 	FSDB_RESTORED = 16, /* when it was last restored from a backup */
 };
 

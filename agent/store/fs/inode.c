@@ -27,7 +27,7 @@ void fsdb_inode_read(sqlite3_stmt *stmt, int at, struct stored_inode *ret_inode)
 	a->parent = (uint64_t)sqlite3_column_int64(stmt, at + 13);
 }
 
-/* Returns dead ones too. */
+/* Like fsdb_inode_get(), but also returns inodes marked INODE_DEAD. */
 static int get(struct fsdb_work *w, uint64_t ino, struct stored_inode *ret_inode)
 {
 	sqlite3_stmt *stmt;

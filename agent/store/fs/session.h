@@ -11,7 +11,7 @@
 
 #include "agent/store/fs/fsdb.h"
 
-/* ESTALE: it has ended, or it belongs to the other kind of user. */
+/* ESTALE: the session has ended, or a reader uses a writer's session or vice versa. */
 int fsdb_session_check(struct fsdb_work *w, uint64_t session);
 /* Whether a reader may send this operation. */
 bool fsdb_reader_may(const struct fs_op *op);

@@ -40,7 +40,7 @@ int tree_entry(struct fsdb_work *w, uint64_t directory, struct slice name, uint6
 	return 0;
 }
 
-/* With its target, if it is a link. */
+/* Puts the inode's attributes into the reply, and its target if it is a symbolic link. */
 static void answer(struct fsdb_work *w, const struct stored_inode *i, struct fs_reply *reply)
 {
 	reply->has_attr = true;

@@ -88,7 +88,7 @@ static void checked_time(sqlite3_context *c, int n, sqlite3_value **values)
 	check(c, values, !is_text(values[0]) || is_time(values[0]));
 }
 
-/* A binary search, since the digits of a time rise with it. */
+/* The last timestamp whose numeric form (YYYYMMDDhhmmss) is below `digits`, by binary search. */
 static struct moment last_before(double digits)
 {
 	const struct moment first = {.date = true, .year = 1, .month = 1, .day = 1};

@@ -244,7 +244,7 @@ static void spellings(sqlite3_context *c, int n, sqlite3_value **values)
 	buf_done(&b);
 }
 
-/* The first function owns the searches. */
+/* Unregisters my_spelling(), whose destructor frees the cached searches. */
 void functions_end_spelling(sqlite3 *db)
 {
 	sqlite3_create_function_v2(db, "my_spelling", -1, SQLITE_UTF8, NULL, NULL, NULL, NULL,

@@ -70,7 +70,7 @@ static void find_in_set(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (!w)
 		return;
-	/* MySQL does not search a list that has fewer bytes. */
+	/* As in MySQL, nothing is found if the list has fewer bytes than the string sought. */
 	for (size_t at = 0, length, place = 1; !found && list.n && what.n <= list.n && at <= list.n;
 	     at += length + 1, place++) {
 		const uint8_t *comma = memchr(list.p + at, ',', list.n - at);

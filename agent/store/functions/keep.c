@@ -27,7 +27,7 @@ static struct buf *list_of(sqlite3_context *c, sqlite3_value *v)
 	return &k->lists[(uint64_t)sqlite3_value_int64(v) % LISTS_MAX];
 }
 
-/* my_keep(list) forgets it, my_keep(list, rowid) adds to it. */
+/* my_keep(list) empties the list; my_keep(list, rowid) adds the rowid to it. */
 static void keep(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct buf *list = list_of(c, values[0]);

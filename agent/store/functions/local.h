@@ -24,15 +24,15 @@ void local_begin(struct slice sql);
 /* Unless it is empty, the account replaces the setting "user". It is borrowed until the next call.
  */
 void local_set_user(struct slice account);
-/* Sets the setting "replica", which no note can: a client could write one. */
+/* Sets the setting "replica". A note in the SQL text cannot: a client could forge one. */
 void local_set_replicates(bool replicates);
 void local_forget_registers(void);
-/* What a request prescribes, so that its transaction can be replayed (sql_request.time_us). */
+/* The time and random seed that a request fixes, for replay (sql_request.time_us). */
 struct local_given {
 	uint64_t time_us, seed; /* 0: not given */
 	uint64_t drawn_n;	/* random numbers so far */
 };
-/* Returns the previous ones. */
+/* Installs `next` and returns the previous values. */
 struct local_given local_give(struct local_given next);
 /* For RAND() and UUID(). */
 uint64_t local_random(void);

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define COUNT_MAX 16777216 /* a width or a precision */
-#define REAL_DIGITS 17	   /* that tell all doubles apart */
+#define REAL_DIGITS 17	   /* significant digits that identify any double */
 
 struct format_spec {
 	struct slice fill;

@@ -61,7 +61,7 @@ static struct value value_of(sqlite3_value *v, const struct my_type *t, struct b
 	case SQLITE_NULL:
 		return value_null();
 	case SQLITE_BLOB:
-		/* A large whole number that a client sent as such. */
+		/* A blob may encode an integer of 2^63 or more; a text column gets its digits. */
 		if (!my_type_text(*t) || !argument_large(v, &large))
 			return value_blob(argument_text(v, text));
 		buf_append(room, text, number_in_base(large, 10, text));

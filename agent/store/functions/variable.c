@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 struct assigned {
-	sqlite3_value *values[VARIABLES_ASSIGNED_MAX]; /* NULL: it is NULL */
+	sqlite3_value *values[VARIABLES_ASSIGNED_MAX]; /* a NULL pointer is SQL NULL */
 };
 
 static _Thread_local struct {

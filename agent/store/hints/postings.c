@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define NUMBER_BYTES_MAX 10
-#define MALLOC_BYTES 16 /* that an allocation takes beside its size */
+#define MALLOC_BYTES 16 /* malloc's overhead per allocation */
 
 struct posting {
 	uint64_t hash; /* of its key */

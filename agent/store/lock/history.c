@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define SLOTS_MIN 64
-#define NAMES_KEPT 8192 /* in a generation that no open transaction needs */
+#define NAMES_KEPT 8192 /* names per generation, unless open transactions need more */
 
 struct history_slot {
 	uint64_t name, stamp; /* stamp 0: free */

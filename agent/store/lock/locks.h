@@ -25,7 +25,7 @@ enum lock_object {
 	LOCK_TABLE,
 	LOCK_ROW,
 	LOCK_KEY,
-	LOCK_PREDICATE, /* all of one transaction's (transaction/guards.h) */
+	LOCK_PREDICATE, /* covers all guards of one transaction (transaction/guards.h) */
 };
 
 struct lock_request {

@@ -24,7 +24,7 @@ struct waiter {
 	struct waiter *next;	  /* arrived later */
 	struct lock_owner *owner; /* NULL: the request is not part of an open transaction */
 	uint64_t visited;
-	struct lock_request wanted[WAITS_WANTED_MAX + 1]; /* the latest is the first */
+	struct lock_request wanted[WAITS_WANTED_MAX + 1]; /* most recent first */
 	uint32_t wanted_n;
 	bool woken; /* it is about to be tried again */
 	/* For transaction/inspect.h. */

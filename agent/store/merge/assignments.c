@@ -36,7 +36,7 @@ static void note_row(void *ctx, sqlite3 *db, int op, const char *table)
 	struct row row = {k->out->len, a->statements.len, 0};
 
 	(void)table;
-	/* Records that were rolled back or left out have lost their places. */
+	/* Drop the entries of rolled-back or omitted records: their offsets are reused. */
 	while (a->rows.len && row_at(a, a->rows.len - sizeof row).record_at >= row.record_at)
 		buf_cut(&a->rows, a->rows.len - sizeof row);
 	k->keeps_unchanged =

@@ -31,7 +31,7 @@ struct branch_options {
 	bool marks_assignments; /* FEATURE_MERGE_FORMAT_3 */
 	uint32_t (*privileges_of)(const struct store_request *r, struct slice user,
 				  const struct slice *table);
-	void *owner; /* for that function's request */
+	void *owner; /* put into the request passed to privileges_of() */
 };
 
 struct branch;

@@ -13,7 +13,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define READS_BYTES_MAX (1u << 20) /* beyond that, any commit of another is a conflict */
+#define READS_BYTES_MAX (1u << 20) /* with more logged reads, any concurrent commit conflicts */
 #define NAME_BYTES_MAX 256
 
 struct branch_transaction {
@@ -81,7 +81,7 @@ static struct branch_transaction *of_client(const struct branch *b, uint64_t cli
 	return t;
 }
 
-/* A client has one at a time. NULL: see r->status. */
+/* Begins a transaction, ending the client's previous one. NULL: the error is in r->status. */
 static struct branch_transaction *begin(struct branch *b, struct store_request *r)
 {
 	struct branch_transaction *t = of_client(b, r->sql->client);
@@ -140,7 +140,7 @@ static void log_read(struct branch_transaction *t, const struct store_request *r
 	if (r->status)
 		return;
 	buf_init(&request, READS_BYTES_MAX);
-	head.denied = head.lacks = 0; /* it has been checked */
+	head.denied = head.lacks = 0; /* privileges were already checked */
 	sql_request_begin(&w, &request, &head, r->sql->statements_n);
 	buf_append(&request, r->sql->statements.p, r->sql->statements.n);
 	wire_u64(&t->reads, hash_of(r));

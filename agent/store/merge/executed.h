@@ -27,7 +27,7 @@ int executed_put_receipt(struct run *run, struct slice inserted, struct err *e);
 
 /* Whether an outcome lookup has taken the place of the request with this response (record.h). */
 bool executed_is_cancelled(struct slice answer);
-/* As resolve_transaction(), for one to which the cluster has given this response. */
+/* As resolve_transaction(), for a transaction that the cluster has executed with `answer`. */
 int executed_settle(struct resolver *m, struct slice answer, struct err *e);
 
 #endif

@@ -27,7 +27,7 @@ int keys_skip(struct run *run, struct err *e);
 /* Gives a table with an INTEGER PRIMARY KEY a counter, unless MySQL's clients have defined it. The
  * schema then has changed. Needs sqlite_sequence. */
 int keys_add_counter(struct run *run, const char *table, struct err *e);
-/* Does that for all tables, and starts the counters that have never been used. */
+/* Like keys_add_counter() for all tables; also initializes counters that were never used. */
 int keys_add_counters(struct run *run, struct err *e);
 
 #endif

@@ -31,7 +31,8 @@ struct resolver {
 	struct slice node_name;
 	uint64_t queue;
 	uint64_t restored_us; /* earlier versions are of data that a restore has replaced */
-	bool retries; /* a user has asked for it: it wins, and the request gets its versions */
+	bool retries; /* a user retries a conflict: the change wins, and its versions are recorded
+			 as the request's */
 	bool tainted; /* some transaction of the queue has conflicted */
 	bool corrects_keys; /* executed.h */
 	bool suppress;

@@ -41,7 +41,7 @@ int schema_log_add(struct run *run, const struct table_event *event, struct err 
 int schema_log_load(struct schema_log *log, struct namespace *ns, struct err *e);
 void schema_log_done(struct schema_log *log);
 
-/* The way of one table through the log. */
+/* An iterator over one table's changes in the log, which follows its renames. */
 struct schema_walk {
 	const struct schema_log *log;
 	uint32_t next;
@@ -50,7 +50,7 @@ struct schema_walk {
 
 struct schema_walk schema_log_after(const struct schema_log *log, struct slice table,
 				    uint64_t after_us);
-/* The table's next change; NULL: its name is the current one. */
+/* The table's next change; NULL: no more, and w->table is its current name. */
 const struct table_change *schema_walk_next(struct schema_walk *w);
 /* Takes all remaining steps. *column becomes the current name, or empty if it was dropped. false:
  * rowids have changed. */

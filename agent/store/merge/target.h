@@ -78,7 +78,7 @@ struct target {
 	struct slice heading;
 	int *places;		      /* by column of the heading: the target's column, or -1 */
 	bool *given;		      /* the heading has this column */
-	struct value *before, *after; /* NULL where it has not */
+	struct value *before, *after; /* NULL for columns that are not `given` */
 	/* From target_find_row(): */
 	struct value *current;
 	int64_t current_rowid;

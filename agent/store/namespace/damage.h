@@ -25,10 +25,10 @@
 struct layer_damage;
 struct namespace;
 
-/* The numbers are stored. Later ones are graver. */
+/* These values are stored on disk. Higher values are more severe. */
 enum damage_kind {
 	DAMAGE_NONE,
-	/* Statements that do not meet these still have correct results. */
+	/* Local damage: statements that do not touch it still have correct results. */
 	DAMAGE_PAGE,	  /* a page fails its checksum, or cannot be read */
 	DAMAGE_MALFORMED, /* SQLite has found the file inconsistent */
 	/* Any row may be wrong. */

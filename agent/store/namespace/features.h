@@ -76,7 +76,7 @@ struct id_ranges {
 	struct id_range *rows; /* this leader's; one for each table at most */
 	size_t n;
 	bool loaded, inherited;
-	uint64_t inherited_stamp; /* of the entry that has ended the inherited ones */
+	uint64_t inherited_stamp; /* of the entry that ended earlier leaders' ranges */
 	bool due;
 };
 

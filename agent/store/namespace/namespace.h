@@ -79,11 +79,12 @@ struct transactions {
 	struct transaction *live; /* has its writes in SQLite, on top of all others; or NULL */
 	uint64_t version;	  /* counts requests and entries that changed something */
 	uint64_t flushed;	  /* the version that is committed in SQLite */
-	/* Has read the current version, and needs its snapshot before that changes; or NULL. */
+	/* A transaction that has read the current version, and whose snapshot must be opened before
+	 * the next change; or NULL. */
 	struct transaction *put_off;
 	struct locks locks;
 	struct history history;
-	uint64_t history_index;	    /* the newest entry that it knows of; UINT64_MAX: it is void */
+	uint64_t history_index;	    /* newest entry in `history`; UINT64_MAX: history is invalid */
 	struct write_set write_set; /* of the current request */
 };
 

@@ -16,7 +16,7 @@
 struct script {
 	char table[LOGGED_NAME_BYTES];
 	struct slice statements; /* borrowed; read them with rd_bytes() */
-	bool vacuums;		 /* it has no table */
+	bool vacuums;		 /* a VACUUM, which names no table */
 	bool builds;		 /* it has something to prepare */
 	bool copies;		 /* false: it only adds indexes to the rows as they are */
 	bool has_checks;

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BLOCK_BYTES (16u << 10) /* unless it has a single, larger entry */
+#define BLOCK_BYTES (16u << 10) /* a block is larger only if a single entry is */
 #define BUFFER_BYTES_MAX INT32_MAX
 
 /* An entry's place in a buffer. In a block, each entry follows its item. */

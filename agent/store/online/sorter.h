@@ -15,7 +15,7 @@
 #include "agent/store/online/append.h"
 #include "agent/store/online/index_key.h"
 
-#define SORTER_RUN_BYTES (1u << 20) /* of the first runs */
+#define SORTER_RUN_BYTES (1u << 20) /* minimum size at which a sorted run is written */
 
 struct sorter;
 

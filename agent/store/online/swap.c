@@ -34,7 +34,7 @@ int swap_end(struct connection *c, const struct trees *old, const struct draft *
 		const struct tree *t = trees_find(&d->trees, now.of[i].name);
 		if (!d->script->copies && !(t && t->index))
 			t = trees_find(old, now.of[i].name);
-		/* A table that stays may have got more columns. */
+		/* A table that is not copied may have gained columns, so its layout may differ. */
 		if (!t || ((t->index || d->script->copies) && strcmp(t->layout, now.of[i].layout)))
 			code = err_set(e, ERR_CORRUPT, "%s differs from what was prepared for it",
 				       now.of[i].name);
@@ -52,7 +52,7 @@ int swap_is_large(struct connection *c, const char *table, uint32_t rows, bool *
 	int code = 0;
 
 	*ret_large = false;
-	/* That fails for views, and for tables without rowids. */
+	/* Looking up _rowid_ fails for views, and for tables without rowids. */
 	if (sqlite3_strnicmp(table, "sqlite_", 7) == 0 ||
 	    sqlite3_table_column_metadata(c->db, "main", table, "_rowid_", NULL, NULL, NULL, NULL,
 					  NULL) != SQLITE_OK)

@@ -85,7 +85,7 @@ static int install(struct namespace *ns, const struct replacement *r, struct err
 		return begun ? e->code = ERR_IO : code;
 	namespace_rollback(ns);
 	start_over(ns);
-	namespace_hooks.stop_worker(ns); /* one that was started meanwhile has the old file */
+	namespace_hooks.stop_worker(ns); /* a worker started meanwhile has the old file open */
 	code = state_open(ns->store, ns, e);
 	return code && !ns->copy.stopped ? e->code = ERR_IO : 0;
 }

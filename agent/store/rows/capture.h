@@ -122,7 +122,7 @@ void capture_start(struct capture *k, struct buf *out, uint64_t namespace, size_
 void capture_go_on(struct capture *k, struct buf *out, size_t start, size_t payload_max);
 /* Starts a transaction. */
 void capture_begin(struct capture *k, uint64_t hlc_us, uint64_t client, uint64_t sequence);
-/* Directly after that: records who makes it, unless the account is empty. */
+/* Call directly after capture_begin(): records the transaction's account, unless it is empty. */
 void capture_user(struct capture *k, struct slice account);
 void capture_text(struct capture *k, struct slice sql);
 /* A RECORD_SCHEMA, or a RECORD_ORIGIN in the form that the log may have. */

@@ -25,10 +25,10 @@ struct digest {
 	XXH3_state_t *hash;	/* of all */
 	XXH3_state_t *of_table; /* of the current table */
 	XXH3_state_t *of_generated;
-	int generated_n; /* the last columns of `rows`, which go into that */
+	int generated_n; /* trailing columns of `rows` that are hashed into of_generated */
 	char **tables;	 /* not processed yet; taken from the end */
 	size_t tables_n;
-	char *table;	    /* the current one; NULL: a fixed part */
+	char *table;	    /* the current table; NULL: one of fixed_parts */
 	sqlite3_stmt *rows; /* of the current part; NULL: begin the next one */
 	int part;	    /* number of fixed parts begun */
 	struct digest_table *done;
@@ -44,7 +44,7 @@ static const char *const fixed_parts[] = {
 	"PRAGMA application_id",
 	"SELECT client, sequence, idx, ordinal, answer FROM drover_sessions ORDER BY client",
 };
-#define DEFINITION_PARTS 3 /* the first ones */
+#define DEFINITION_PARTS 3 /* the leading fixed_parts that describe the schema */
 #define FIXED_PARTS ((int)(sizeof fixed_parts / sizeof fixed_parts[0]))
 
 static int list_tables(struct digest *d, struct err *e)

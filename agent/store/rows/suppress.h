@@ -30,7 +30,7 @@ struct suppression {
 	bool active;	   /* between suppress_begin() and suppress_end() */
 	unsigned needed;   /* enum suppress_rule: what must not act meanwhile */
 	unsigned switched; /* … and what is switched off for that */
-	uint64_t waste;	   /* what being ready would have saved, in compilations of a statement */
+	uint64_t waste;	   /* cost of using the fallback so far, in statement compilations */
 };
 
 void suppress_begin(struct suppression *q, unsigned needed);

@@ -10,7 +10,7 @@
 struct tally {
 	int64_t inserted, changed, same, deleted;
 	int64_t first_id, last_id, changed_id;
-	int64_t generated_id; /* the first one; 0: none */
+	int64_t generated_id; /* the first generated id; 0: none */
 };
 
 /* From the preupdate hook. `same`: an UPDATE that leaves the row as it was. */

@@ -38,7 +38,7 @@ void define_end(struct run *run);
 int define_run(struct run *run, struct statement *st, struct err *e);
 /* Runs a prepared PRAGMA foreign_key_check(TABLE). ERR_SQL: a row has no parent. */
 int define_check_references(struct run *run, sqlite3_stmt *pragma, struct err *e);
-/* Whether the text is one of the two that are not passed to SQLite as they are. */
+/* Whether the text is UPDATE sqlite_schema or ALTER INDEX (above), which need define_run_edit(). */
 bool define_edits_schema(struct slice text);
 int define_run_edit(struct run *run, const struct sql_statement *q, struct err *e);
 /* Writes a schema statement that was run to the entry. */

@@ -84,11 +84,11 @@ static void put(struct search *s, const char *text, size_t n)
 	s->text[s->len] = 0;
 }
 
-/* Bytes that are not letters are shown as \\xFF. */
+/* Control characters, and non-ASCII bytes of blobs, are shown as \\xFF. */
 static void put_value(struct search *s, const char *declared, sqlite3_value *v)
 {
 	char hex[5], room[DECIMAL_TEXT_MAX];
-	int type = sqlite3_value_type(v); /* reading it as a text changes that */
+	int type = sqlite3_value_type(v); /* read first: conversion to text changes the type */
 	bool blob = type == SQLITE_BLOB;
 
 	if (type == SQLITE_NULL) {

@@ -13,7 +13,7 @@
 	"NULL AND upper(x.coll) NOT IN ('BINARY', 'NOCASE', 'RTRIM')"
 
 static _Thread_local bool watching;
-static _Thread_local struct buf ties; /* one string of each, as wire_bytes() */
+static _Thread_local struct buf ties; /* one string per false tie, as wire_bytes() */
 
 static bool differ_beyond_case(const char *a, const char *b, int n)
 {

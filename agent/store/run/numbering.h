@@ -34,7 +34,7 @@ int numbering_before(struct run *run, const struct statement *st, struct err *e)
 int numbering_after(struct run *run, const struct statement *st, int code, struct err *e);
 /* Before a writing statement: makes a table's next number larger than `used`. */
 int numbering_skip(struct run *run, const char *table, int64_t used, struct err *e);
-/* Whether numbering_before() has done that already. */
+/* Whether numbering_before() has already made the table's next number larger than `used`. */
 bool numbering_has_skipped(const struct run *run, const struct statement *st, const char *table,
 			   int64_t used);
 /* Sets a table's counter. `least`: never lowers it. */

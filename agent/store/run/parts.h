@@ -22,7 +22,7 @@
 #define PARTS_LATER 1
 
 struct parts {
-	uint64_t due_rows, due_bytes; /* either completes a part; send() may change them */
+	uint64_t due_rows, due_bytes; /* a part is sent at either limit; send() may change them */
 	struct {
 		bool rows, bytes, time;
 	} whole;

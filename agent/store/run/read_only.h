@@ -16,7 +16,7 @@
 
 /* Returns ERR_REFUSED with REASON_ACCESS. */
 int read_only_refuse(struct slice namespace, struct err *e);
-/* These return 0, that error, or ERR_AUTH for a migration's table. */
+/* These return 0, read_only_refuse()'s error, or ERR_AUTH for a migration's table. */
 int read_only_check(const struct store_request *r, const struct statement *st, struct err *e);
 int read_only_check_schema(const struct store_request *r, struct slice sql, struct err *e);
 

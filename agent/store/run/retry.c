@@ -16,7 +16,7 @@ void retry_remember_unchanged(struct dedup *memory, const struct store_request *
 	if (dedup_put(memory, q->client, q->sequence, isolation_hash(q->statements), r->results_n,
 		      buf_slice(&r->results), &ignored))
 		dedup_forget(memory);
-	memory->gone_n = 0; /* there is no table to delete them from */
+	memory->gone_n = 0; /* evicted clients have no table rows to delete */
 }
 
 /* true: the request has got its first response again, or was refused as superseded. */

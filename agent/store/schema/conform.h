@@ -40,7 +40,7 @@ int conform_is_computed(struct schema *s, struct schema_table *t, struct slice c
 /* *ret_type is NULL if SQLite's rules apply. */
 int conform_type(struct schema *s, const char *table, struct slice column,
 		 const struct my_type **ret_type, struct err *e);
-/* After one of these: the column's type, also in format 1; NULL in a SQLite table. */
+/* After either call above: the column's type, also in format 1; NULL in a SQLite table. */
 const struct my_type *conform_declared(const struct schema_table *t, uint32_t column);
 /* Where MySQL compares a column in another way than byte by byte. All is zero unless the table has
  * format 2. */

@@ -26,10 +26,10 @@ enum reference_action {
 /* Parameters are numbered in this order, and a statement need not use all of them: a key, the new
  * key, and the identity of a child row. An identity is the rowid, or else the primary key. */
 enum reference_query {
-	REFERENCE_ORPHAN,     /* has a row if children have the key and no parent does */
-	REFERENCE_ANY_ORPHAN, /* has a row if any child lacks its parent */
-	REFERENCE_CHILDREN,   /* the identities of the key's children */
-	REFERENCE_OVERLOOKED, /* of those, the ones that SQLite does not take for its children */
+	REFERENCE_ORPHAN,	  /* has a row if children have the key and no parent does */
+	REFERENCE_ANY_ORPHAN,	  /* has a row if any child lacks its parent */
+	REFERENCE_CHILDREN,	  /* the identities of the key's children */
+	REFERENCE_OVERLOOKED,	  /* those children that SQLite's own check misses */
 	REFERENCE_ANY_OVERLOOKED, /* has a row if any parent has such a child */
 	REFERENCE_ON_DELETE, /* the action on a child that still has the key; RESTRICT returns a row
 			      */

@@ -44,7 +44,7 @@ struct relations {
 	bool secondary;	   /* it has unique keys besides the primary key */
 	bool hidden_rowid; /* it has a rowid that is not one of its columns */
 	bool rowid_seen;   /* an INSERT trigger may use the rowid, or a client sets huge ones */
-	uint32_t triggers; /* 1 << SQLITE_INSERT etc. for each operation that has some */
+	uint32_t triggers; /* 1 << SQLITE_INSERT etc. for each operation that has triggers */
 	struct relation_key *keys;
 	uint32_t keys_n;
 	/* For reserve.c: the largest rowid that transactions of this age have inserted, the largest

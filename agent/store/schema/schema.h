@@ -86,7 +86,7 @@ struct schema_table {
 /* A table, view or index. */
 struct schema_object {
 	char *name;	/* for an index, its table's */
-	uint64_t table; /* table_hash() of that */
+	uint64_t table; /* table_hash() of `name` */
 	int64_t root;	/* page; 0: a view or virtual table */
 	bool index;
 	bool shadow; /* it may hold the rows of a virtual table */

@@ -194,7 +194,7 @@ static void move(struct store *s, char *take_dir, uint64_t durable,
 	pthread_mutex_unlock(&s->lock);
 	for (size_t i = 0; i < s->namespaces_n; i++)
 		namespace_hooks.stop_worker(
-			s->namespaces[i]); /* one that was started meanwhile has the old file */
+			s->namespaces[i]); /* a worker started meanwhile has the old file open */
 	free(before);
 }
 

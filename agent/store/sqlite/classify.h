@@ -23,10 +23,10 @@
 struct classify {
 	bool schema, create_table, select, drop_table, alter, always, stats, sequence, numbers;
 	bool setting, defer, reads_rows, writes_permanent, writes_migration;
-	bool calls;    /* a program that may write (interpreter.h) */
+	bool calls;    /* it calls a stored program that may write (interpreter.h) */
 	char *inserts; /* the first table that rows are inserted into; freed as `object` is */
 	struct statement_tables changes, counters;
-	bool more;	 /* the statement does more than that, or reads the table */
+	bool more;	 /* it does more than insert into `inserts`, or reads that table */
 	int transaction; /* a STATEMENT_* of transaction control, or -1 */
 	char *object;	 /* freed by whichever code takes it */
 };

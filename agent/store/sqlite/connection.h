@@ -44,7 +44,7 @@ struct connection {
 	const struct schema *schema; /* writers: for the authorizer; else NULL */
 	bool (*autoincrements)(const struct schema *s, const char *table);
 	struct interpreter *interpreter;
-	const struct store_request *request; /* that is running, or NULL */
+	const struct store_request *request; /* the running request, or NULL */
 	uint64_t required[8]; /* hashes of lists that my_require() has accepted for it */
 	bool internal;
 	bool compiles_no_write;	  /* the authorizer refuses changes of rows (rows/suppress.h) */
@@ -60,7 +60,7 @@ struct connection {
 	 * check: processor time, or ten times as much wall time. */
 	uint32_t busy_ms_max;
 	uint64_t busy_from_us, busy_cpu_from_us;
-	bool busy_too_long;	 /* the statement was stopped for that */
+	bool busy_too_long;	 /* the statement was stopped for exceeding busy_ms_max */
 	bool (*late)(void *ctx); /* called instead of reading the clock; or NULL */
 	void *late_ctx;
 	uint64_t replacements; /* replacing.h */

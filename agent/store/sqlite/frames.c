@@ -10,7 +10,7 @@
 #define REGION_FRAMES 4096
 #define REGION_SLOTS 8192
 #define HASH_FACTOR 383
-/* The first begins with two copies of the header, and the state of checkpoints. */
+/* The first region begins with two copies of the header, and the state of checkpoints. */
 #define FIRST_WORDS 34
 #define INITIALISED_BYTE 12
 #define PAGE_SIZE_BYTE 14
@@ -46,7 +46,7 @@ READS_INDEX int frames_locate(struct frames *f, sqlite3 *db, struct err *e)
 	if (!index)
 		return err_set(e, ERR_IO, "cannot read the WAL index of %s",
 			       sqlite3_db_filename(db, "main"));
-	/* First, because a restart of the WAL resets it after the header. */
+	/* Read the backfill count before the header: a WAL restart resets it after the header. */
 	f->in_file = index[BACKFILLED_WORD];
 	f->file->pMethods->xShmBarrier(f->file);
 	for (size_t i = 0; i < FRAMES_HEADER_WORDS; i++)

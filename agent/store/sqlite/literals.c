@@ -120,7 +120,8 @@ static bool calculates(struct slice sql, const struct token *t)
 	       (p + 1 < sql.p + sql.n && (*p == '<' || *p == '>') && p[1] == *p);
 }
 
-/* May an index's expression have this literal? SQLite finds it by the same text only. */
+/* Whether the literal may be part of an indexed expression. SQLite would not use the index if the
+ * literal became a parameter. */
 static bool may_be_indexed(const struct token_context *at, struct slice sql, size_t behind)
 {
 	if (!at->searches)

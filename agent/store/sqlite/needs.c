@@ -34,7 +34,7 @@ static bool take(struct needs_scan *s, const char *word)
 	return found;
 }
 
-/* Moves to the first of the words that is yet to come. */
+/* Advances to the next token that is one of `words`. false: there is none. */
 static bool find(struct needs_scan *s, const char *const *words)
 {
 	while (s->t.kind != TOKEN_END && !token_is_any(s->t, words))
@@ -191,7 +191,7 @@ static uint32_t of_create(struct needs_scan s)
 	if (take(&s, "VIEW"))
 		return PRIVILEGE_CREATE_VIEW | PRIVILEGE_SELECT;
 	if (take(&s, "TRIGGER")) {
-		/* The first verb is the event. */
+		/* Skip the first verb: it names the trigger's event, not an action. */
 		find(&s, WORDS("INSERT", "UPDATE", "DELETE"));
 		advance(&s);
 		return PRIVILEGE_TRIGGER | PRIVILEGE_SELECT | of_verbs(s);

@@ -199,7 +199,7 @@ struct copying {
 	uint64_t written_out; /* bytes */
 };
 
-/* Not checked yet: a checkpoint may be writing those of the pages that the WAL has. */
+/* Reads without verifying checksums: a checkpoint may be writing pages that are also in the WAL. */
 static int read_file(struct pinned *p, void *to, int n, sqlite3_int64 at, uint32_t *ret_pages,
 		     struct err *e)
 {

@@ -15,7 +15,7 @@
 
 /* Does nothing if the file is missing or has no space for checksums. */
 int reseal_file(const char *path, const struct disk *d, const char *vfs, struct err *e);
-/* First makes that space, by rewriting the file in place. For small files. */
+/* The same, but first rewrites the file in place to add space for checksums. For small files. */
 int reseal_with_space(const char *path, const struct disk *d, const char *vfs, struct err *e);
 
 /* Whether the file exists and has no such space. */

@@ -75,14 +75,14 @@ struct statement {
 	bool reads_rows;  /* the authorizer saw it, or a trigger, read more than definitions */
 	bool needs_known; /* needs.h has computed `needs` */
 	uint32_t needs;
-	/* The same by table, for one version of the schema (schema/table_needs.h). */
+	/* The needed privileges by table, for one schema version (schema/table_needs.h). */
 	struct buf permissions;
 	int64_t permissions_version; /* 0: not computed */
 	char *object; /* SCHEMA: the table created, altered or dropped; SAVEPOINT…: its name; DEFER:
 			 the value; WRITE: the table that it inserts into, if it does nothing else
 			 and does not read that table; or NULL */
 	char *inserts;			  /* WRITE: the first table that it inserts into; or NULL */
-	struct statement_tables changes;  /* by rows or by definition */
+	struct statement_tables changes;  /* tables whose rows or schema it changes */
 	struct statement_tables counters; /* whose row in sqlite_sequence it may change */
 	struct footprint *footprint;	  /* footprint/footprint.h; NULL: not needed so far */
 	void (*free_footprint)(struct footprint *f);

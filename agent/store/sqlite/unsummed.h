@@ -16,16 +16,16 @@
 #include <sqlite3.h>
 #include <stdbool.h>
 
-/* The offsets of the first and the last such frame. All zeros: there is none. */
+/* The offsets of the first and the last frame without a checksum. All zeros: there is none. */
 struct unsummed {
 	sqlite3_int64 first, last;
 };
 
 /* Call it with each frame header that SQLite writes. Returns whether it has salts. */
 bool unsummed_note(struct unsummed *u, const void *header, sqlite3_int64 at);
-/* Whether a read of the WAL is the one that shows frames to be left out. */
+/* Whether this read of the WAL shows that SQLite is about to skip frames without checksums. */
 bool unsummed_is_due(const struct unsummed *u, int n, sqlite3_int64 at);
-/* Does that read, on a file with no buffered writes. Returns SQLite's code. */
+/* Completes those frames, then does the read. No writes may be buffered. Returns SQLite's code. */
 int unsummed_read(struct unsummed *u, sqlite3_file *wal, void *to, sqlite3_int64 at);
 
 #endif

@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* So many frames in a row without the WAL's salts are taken for those of an earlier use of it. */
+/* This many consecutive frames with other salts count as left over from before a WAL restart. */
 #define FOREIGN_FRAMES_MAX 256
 
-/* `page` is space for one. Returns SQLite's code. */
+/* Whether a checkpoint has copied the frame to the database file. `page` is a scratch buffer of one
+ * page. Returns SQLite's code. */
 static int is_in_file(const struct frames *f, const uint8_t *frame, uint8_t *page, bool *ret_is)
 {
 	const struct checksum_file *format = layer_checksums(f->file);

@@ -16,7 +16,7 @@
 
 #include "agent/store/sqlite/connection.h"
 
-/* ERR_CORRUPT with REASON_DAMAGED if it has. Does nothing for a file without checksums. */
+/* ERR_CORRUPT with REASON_DAMAGED if such frames were dropped. Skips files without checksums. */
 int wal_tail_check(struct connection *c, struct err *e);
 
 #endif

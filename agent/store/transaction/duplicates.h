@@ -35,7 +35,7 @@ struct duplicates {
 	bool reports;		      /* it has run in the form that calls my_duplicate() */
 	bool found;		      /* my_duplicate() was called */
 	bool stops;		      /* the first call ends the statement */
-	const struct write_set *redo; /* what its repetition has changed so far */
+	const struct write_set *redo; /* changes of the repeated statement so far */
 };
 
 /* Runs the write by calling execute(), and adds the duplicates that it reports to the write set. */

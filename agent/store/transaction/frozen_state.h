@@ -10,14 +10,14 @@ struct frozen {
 	/* Guarded by the list's lock. */
 	struct frozen *next;
 	uint64_t client, number; /* client 0: it has ended */
-	bool busy;		 /* a thread has it */
+	bool busy;		 /* in use by a thread */
 	bool owned;		 /* by a native transaction */
 	bool lasting;		 /* only its session ends it */
 	uint64_t begun_ms, used_ms;
 	uint64_t ns;
 	char *dir;
-	/* For the thread that has it. */
-	struct namespace *counted; /* has it among its views; or NULL */
+	/* Only for the thread that has set `busy`. */
+	struct namespace *counted; /* whose `views` count includes this; or NULL */
 	struct reader_view *view;  /* NULL: the namespace had no file */
 	uint64_t index, defined;
 	struct frames frames;

@@ -73,6 +73,6 @@ int large_take_locks(struct transaction *t, struct store_request *r, struct writ
 	if (code || !first)
 		return code;
 	locks_keep_tables(l, &t->owner, shared_too);
-	t->ns->store->transactions_ended++; /* those who wait for a row must wait for its table */
+	t->ns->store->transactions_ended++; /* row waiters must retry and wait for the table */
 	return 0;
 }

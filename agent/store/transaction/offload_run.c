@@ -57,7 +57,7 @@ static int run(struct offload *a, struct namespace *ns, struct store_request *r)
 	a->rows = ns->capture.records;
 	a->changes = run.changes;
 	a->last_rowid = run.last_rowid;
-	/* At SERIALIZABLE a refusal needs locks, which only the writer can give it. */
+	/* At SERIALIZABLE a failed statement must take locks, which only the writer can do. */
 	a->unfit |= code == ERR_SQL && a->step && isolation_of(r->sql) == ISOLATION_SERIALIZABLE;
 	a->refused = code == ERR_SQL && a->step && run.refused;
 	a->unfit |= run.schema_changed || a->write_set.defines || a->write_set.virtual ||

@@ -12,7 +12,7 @@
 struct table_survey {
 	struct transaction *t;
 	uint64_t snapshot, tables;
-	bool own, others; /* some were written by this transaction; by another, live one */
+	bool own, others; /* a table was written by this transaction; by another, live one */
 	bool changed, uncommitted;
 	bool redefined; /* it wrote a table that may have been redefined since the snapshot */
 	bool points;	/* it only looks up single rows by unique keys */

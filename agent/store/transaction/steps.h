@@ -27,7 +27,8 @@ int steps_admit(struct run *run, struct err *e);
 int steps_resume(struct transaction *t, struct store_request *r, struct err *e);
 /* Ends a transaction because of a failed step, and writes the error message. */
 void steps_fail(struct transaction *t, struct store_request *r);
-/* The same for one that may be live. Returns an error if the failure concerns the whole batch. */
+/* Like steps_fail(), for a transaction that may be live (have its writes in SQLite). Returns an
+ * error if the failure concerns the whole batch. */
 int steps_abort(struct transaction *t, struct store_request *r, struct err *e);
 
 /* Checks whether the transaction's records may grow to this many bytes (ERR_LIMIT). The second

@@ -42,7 +42,7 @@ struct transaction {
 	bool awaits_checkpoint;	 /* namespace_view_begins() has refused its snapshot */
 	uint64_t begun;		 /* version when it began: a snapshot must not be older */
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
-	bool dated;	/* `since` is one of those; until then, the stamp of its beginning */
+	bool dated;	/* false: neither exists yet, and `since` is the stamp at its start */
 	bool wrote;	/* it uses the writer from now on */
 	bool was_writable;  /* as in store_request, for any step */
 	bool answered;	    /* a step was executed */

@@ -11,8 +11,8 @@
 struct logged_read {
 	size_t offset;	  /* in the log */
 	uint64_t records; /* the transaction's record count at the time of the read */
-	bool undone;	  /* some of those were rolled back, so it cannot be repeated */
-	bool due;	  /* the current validation needs it */
+	bool undone; /* some of those records were rolled back, so the read cannot be repeated */
+	bool due;    /* the current validation needs it */
 };
 
 struct suspect {
@@ -24,11 +24,11 @@ struct suspect {
 struct validation {
 	struct transaction *t;
 	const struct suspects *suspects; /* NULL: at COMMIT */
-	uint32_t read, guard;		 /* the current ones */
+	uint32_t read, guard;		 /* indexes of the current read and guard */
 	uint64_t until_ms;
 	/* About the current read. */
 	bool concerned, met_suspect, needs_result;
-	bool may_be_empty; /* an empty result at the time would also show that it saw no suspect */
+	bool may_be_empty; /* the read is also valid if its original result was empty */
 	uint64_t found_n;
 };
 
