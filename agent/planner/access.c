@@ -4,7 +4,7 @@
 #include "agent/planner/query/locking.h"
 #include "common/proto/wire.h"
 
-/* `tables_n`: those that the description has. */
+/* Can the statement be described (access.h)? `tables_n`: the tables in the description. */
 static bool is_complete(const struct emit *m, unsigned tables_n)
 {
 	return emit_ok(m) && tables_n == m->tables_n && !m->undescribed && !m->assigned_n &&

@@ -12,13 +12,13 @@ struct use {
 	struct use *below[2]; /* in the search tree */
 	struct permission r;
 	enum word routine; /* FUNCTION, PROCEDURE, or 0 */
-	bool opens;	   /* its rows are used, and so are those behind a view */
+	bool opens;	   /* the object's rows are used; for a view, also those of its tables */
 	bool may_warn;	   /* release 0.4.0 did not require it: see emit_reject() */
 };
 
 struct authorization {
 	struct use *first, **last; /* each only once */
-	struct use *root;	   /* of a search tree of them */
+	struct use *root;	   /* the same uses as a search tree */
 	bool calls_stored;	   /* otherwise all calls are built-in functions */
 	bool in_trigger; /* the routines that it uses or creates become part of a trigger */
 	bool deferred;	 /* it is for a trigger, and nothing is checked now */
@@ -28,7 +28,7 @@ struct authorization {
 struct auth_walk {
 	struct emit *m;
 	struct authorization *a;
-	struct slice database;	     /* of names without one */
+	struct slice database;	     /* the default for unqualified names */
 	struct slice view, definers; /* as in struct permission */
 	uint32_t flags;		     /* likewise */
 	uint32_t ignored;	     /* privileges that are not required */

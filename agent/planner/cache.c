@@ -10,7 +10,9 @@
 #include <xxhash.h>
 
 #define CREDIT_MAX (2 * PLAN_CACHE_VARIANTS)
-#define RETRY_EVERY 64 /* misses of a shape that has no credit */
+/* A hit earns a shape one credit, and a miss costs one. A shape that runs out of credit is not
+ * planned for the cache again until after this many misses. */
+#define RETRY_EVERY 64
 
 struct cached_plan {
 	struct cached_plan *next;

@@ -507,7 +507,8 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 	if (t)
 		table_set_add(&m->d->tables, t->table.name);
 	m->tables_n++;
-	m->d->tables.any |= t && (!t->ours || t->table.is_view); /* it may read others */
+	/* Views and tables defined in SQLite's dialect may read other tables. */
+	m->d->tables.any |= t && (!t->ours || t->table.is_view);
 	return t && emit_ok(m) ? t : NULL;
 }
 

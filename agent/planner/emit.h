@@ -15,7 +15,7 @@
 struct plan_columns {
 	struct plan_column *columns;
 	uint32_t n;
-	struct select *select; /* that returns them; NULL if it is not a single SELECT */
+	struct select *select; /* the SELECT with these columns; NULL if not a single SELECT */
 };
 
 /* Which functions expressions may be written with (plain.c). */
@@ -64,12 +64,14 @@ struct emit {
 	bool warns;	       /* its functions may raise warnings: my_warned() */
 	bool inexact_decimals; /* a DECIMAL column that is not my_type.corrected has been named */
 	bool in_rule;	       /* in a generated column or check */
-	bool uncorrected;      /* in one of a table that is not my_table.corrected */
+	bool uncorrected;      /* in_rule, and the table is not my_table.corrected */
 	bool unrevised;	       /* in a generated column or check from before feature level 4 */
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;
-	bool unborn; /* … and queries of that table do not see NEW, though it is written */
+	/* In a BEFORE INSERT trigger that runs after its row was written: queries of the table must
+	 * not see that row. */
+	bool unborn;
 	/* rules/rules.h */
 	bool stored;   /* the output goes into a trigger or a default, which all sessions share */
 	bool each_row; /* the statement has become a script: dml/each_row.h */
@@ -80,7 +82,7 @@ struct emit {
 	uint16_t collation;	       /* of literals; 0: the session's */
 	struct scope_table *locals;    /* a trigger's variables, NEW and OLD */
 	struct compiling *compiling;   /* routine/compile.h */
-	struct slice missing_function; /* that a trigger calls */
+	struct slice missing_function; /* a function that a trigger calls but that does not exist */
 	struct slice guard;	       /* a trigger's write happens only if this is true */
 	const struct catalog *fires; /* the statement writes to this database, which has triggers */
 	const struct catalog *defined; /* the database as the statement will leave it, or NULL */

@@ -266,11 +266,11 @@ struct plan {
 	struct table_set tables; /* that it reads or writes, apart from triggers and foreign keys */
 	struct slice target;	 /* the table that it writes; empty if there may be several */
 	bool on_rows;		 /* it queries or changes rows, or explains that */
-	bool changes_schema;	 /* so it commits an open transaction first */
+	bool changes_schema;	 /* such a statement first commits an open transaction */
 	struct slice digest;	 /* the normalized statement, if it is known already */
 	char database[SQL_NAMESPACE_MAX]; /* to run in, or to use; "": the session's */
 	bool needs_database;		  /* it names tables without a database */
-	bool commits;	    /* the open transaction, even if it turns out to change nothing */
+	bool commits;	    /* commits the open transaction, even if it changes nothing */
 	bool names_tables;  /* it uses data, and so belongs to a transaction */
 	bool locks;	    /* SELECT … FOR UPDATE, or */
 	bool shares;	    /* … FOR SHARE, LOCK IN SHARE MODE */

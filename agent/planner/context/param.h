@@ -11,7 +11,7 @@ struct param {
 	uint16_t type;	       /* as last sent: packet_type, and 0x8000 for unsigned */
 	struct buf *long_data; /* from COM_STMT_SEND_LONG_DATA; NULL: none */
 	struct value value;
-	struct slice variable; /* that EXECUTE … USING has named for it; .p NULL: none */
+	struct slice variable; /* the user variable given in EXECUTE … USING; .p NULL: none */
 	char text[PARAM_TEXT_MAX];
 };
 
@@ -27,7 +27,8 @@ bool params_suits_bytes(const struct param *p);
 bool params_suits_sum(const struct param *p);
 /* Is it a blob only because of a zero byte? */
 bool params_is_text_with_zero(const struct param *p);
-bool params_is_large(const struct param *p);	/* a number from 2^63 on: common/mysql/number.h */
-bool params_looks_large(const struct param *p); /* that, or a string with the bytes of one */
+bool params_is_large(const struct param *p); /* a number from 2^63 on: common/mysql/number.h */
+/* A large number, or a string whose bytes happen to be the encoding of one. */
+bool params_looks_large(const struct param *p);
 
 #endif

@@ -48,8 +48,8 @@ unsigned setting_position(const struct setting *s, struct slice text);
  * error: 1231, 1232, 1235, 1238, 1298 … NULL is the default. */
 int setting_take(const struct setting *s, const struct value *value, struct buf *ret_text,
 		 struct err *e);
-/* Would that replace a number with the nearest bound? Then *e gets MySQL's warning 1292. Accepts
- * NULL for `s`. */
+/* Would setting_take() clamp the number to the setting's range? Then *e gets MySQL's warning 1292.
+ * Accepts NULL for `s`. */
 bool setting_truncates(const struct setting *s, const struct value *value, struct err *e);
 
 #endif

@@ -39,12 +39,12 @@ static inline uint32_t lock_wait_ms(uint64_t wait_s)
 struct node_defaults {
 	uint32_t lock_wait_ms;
 	bool mysql;  /* mysql_defaults */
-	bool compat; /* mysql_compat = 8.4, which implies that */
+	bool compat; /* mysql_compat = 8.4, which implies mysql_defaults */
 	bool replica;
 	bool event_scheduler;
 	bool no_replay; /* the session's proxy cannot replay transactions */
 	bool corrected; /* FEATURE_CORRECTIONS */
-	bool rejects;	/* that, and mysql_checks = reject */
+	bool rejects;	/* `corrected`, and mysql_checks = reject */
 };
 
 struct variable {
@@ -93,7 +93,7 @@ struct variables {
 	/* All system variables that were set, with their values: if this is equal, statements have
 	 * the same meaning (agent/mysql/session/plans.h). */
 	struct buf settings;
-	bool changed; /* since its owner has last cleared this */
+	bool changed; /* set when a variable changes; the owner clears it */
 };
 
 void variables_init(struct variables *v);

@@ -29,7 +29,7 @@ void alter_in_place(struct emit *m, const struct alteration *a, struct slice to)
 
 /* May the rows stay as they are? `may_append`: also if they would lack the last columns. */
 bool alter_keeps_rows(const struct alteration *a, bool may_append);
-/* If they stay: the new table's `added_from`. */
+/* The new table's `added_from` (struct my_table), if the rows are not copied. */
 uint32_t alter_added_from(const struct alteration *a);
 /* … and whether rows that lack a column will show the same default. If not, the store writes the
  * old one into them. */

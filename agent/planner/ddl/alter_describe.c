@@ -6,7 +6,8 @@
 #include "common/mysql/temporary.h"
 #include "common/mysql/zone_notes.h"
 
-/* The value of a generated column is not a write that could be lost. */
+/* The query for a generated column whose queued value is dropped. The value was computed, so no
+ * client's write is lost. */
 #define DISCARD slice_str("SELECT NULL")
 
 static uint32_t format_of(const struct my_column *c)

@@ -7,7 +7,8 @@
 void plan_create_table(struct emit *m, const struct ast *x);
 /* CREATE TABLE … SELECT. `fills`: it does not exist yet. */
 void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills);
-/* The column for what a view's query returns. One of a table keeps its default and comment. */
+/* Defines a view's column from a result column of its query. A column that comes straight from a
+ * table keeps its default and comment. */
 struct my_column define_view_column_of(struct emit *m, const struct catalog *c,
 				       const struct plan_column *from);
 

@@ -1,4 +1,4 @@
-/* What other definitions store: expressions and queries that need nothing but SQLite. */
+/* Expressions and queries that are stored in the schema, and may use only SQLite's functions. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/plain.h"
 #include "agent/planner/expr/resolve.h"

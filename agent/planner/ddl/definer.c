@@ -24,7 +24,8 @@ static bool is_storable(struct slice part)
 	       (part.n < PART_BYTES && !memchr(part.p, 0, part.n) && !slice_has(part, "*/"));
 }
 
-/* What cannot be an account is kept as name@host, which then equals none. */
+/* The account that a DEFINER clause names. An invalid account name is kept as name@host, which
+ * matches no account. */
 static const char *account_of(struct emit *m, const struct ast *user)
 {
 	struct slice at = user->first ? user->first->text : slice_str("%");

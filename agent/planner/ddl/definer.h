@@ -14,8 +14,8 @@
  * a user who is not an admin names another one, and warns if it does not exist. NULL for a client
  * that has no account and is not an admin. */
 const char *definer_of(struct emit *m, const struct ast *create);
-/* For a CREATE in the database `c`. Before FEATURE_APPLICATIONS there are none, and a clause that
- * is lost gives a warning. */
+/* The attributes of an object that is created in database `c`. Before FEATURE_APPLICATIONS none are
+ * stored, and a clause that is therefore ignored gives a warning. */
 struct attributes definer_attributes(struct emit *m, const struct catalog *c,
 				     const struct ast *create);
 

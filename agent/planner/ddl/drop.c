@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#define NAMES_BYTES_MAX 400 /* of those that an error lists */
+#define NAMES_BYTES_MAX 400 /* buffer for the list of names in an error message */
 
 static bool is_listed(const struct ast *list, struct slice name)
 {

@@ -9,7 +9,7 @@
 /* Writes an expression with SQLite's own functions. It may name columns of `t`; NULL: those that
  * the statement knows there. false: it cannot be expressed that way, and nothing was written. */
 bool define_plain(struct emit *m, const struct my_table *t, const struct ast *x);
-/* For that: the operator x, if it compares a BIGINT UNSIGNED or a wide DECIMAL with literals. */
+/* Part of define_plain: writes x if it compares a BIGINT UNSIGNED or wide DECIMAL with literals. */
 bool define_plain_compare(struct emit *m, const struct my_table *t, const struct ast *x);
 /* Like define_plain, for a value used as a string: a DECIMAL has all its digits. */
 bool define_plain_shown(struct emit *m, const struct ast *x);

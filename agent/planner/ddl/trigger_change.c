@@ -26,7 +26,7 @@ static bool put_when(struct emit *m, struct slice when, bool more)
 
 /* --- values --- */
 
-/* The column of NEW or OLD that it is; NULL: it is something else. */
+/* The column that x names if x is NEW.a or OLD.a; otherwise NULL. */
 static const struct my_column *row_column(const struct emit *m, const struct ast *x)
 {
 	const struct ast *row = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
@@ -39,7 +39,7 @@ static const struct my_column *row_column(const struct emit *m, const struct ast
 	return i == UINT32_MAX ? NULL : &m->row->columns[i];
 }
 
-/* May it be a number with digits behind the point? */
+/* May the value of x have a fractional part? */
 static bool is_broken(const struct emit *m, const struct ast *x)
 {
 	const struct my_column *from = row_column(m, x);
@@ -62,7 +62,7 @@ static bool put_wrapped(struct emit *m, const char *before, const struct ast *x,
 	return ok;
 }
 
-/* A moment as the column has it: other lengths are cut, or filled up. */
+/* Writes x, a date or datetime string, truncated or zero-padded to the format of type `t`. */
 static bool put_moment(struct emit *m, struct my_type t, const struct ast *x)
 {
 	char after[64];

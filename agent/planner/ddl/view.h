@@ -5,7 +5,7 @@
 
 #include "agent/planner/expr/term.h"
 
-#define VIEWS_MAX 20 /* one inside the other */
+#define VIEWS_MAX 20 /* maximum nesting depth of views */
 
 void plan_create_view(struct emit *m, const struct ast *x);
 /* A view's query as a table in FROM, without a name. `c`: its database; NULL after an error.

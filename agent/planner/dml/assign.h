@@ -10,7 +10,7 @@ struct changed {
 	const struct my_table *table;
 	struct scope_table scope;
 	struct scope_column *columns; /* the scope's, table->columns_n of them */
-	struct slice *values;	      /* by column: what it is set to; .p NULL: it is not */
+	struct slice *values;	      /* by column: SQL for its new value; .p NULL: not assigned */
 	bool nullable; /* a trigger sees the row first, and NOT NULL is checked later */
 };
 

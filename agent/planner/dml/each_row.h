@@ -17,7 +17,7 @@
 
 #include "agent/planner/dml/insert.h"
 
-/* That of the database in which the statement runs, or NULL. */
+/* The catalog of the database in which the statement runs, or NULL. */
 const struct catalog *each_row_catalog(const struct emit *m);
 bool each_row_may(const struct emit *m, const struct catalog_table *t, const struct ast *x);
 
@@ -38,7 +38,8 @@ void each_row_delete(struct emit *m, const struct ast *x, const struct my_table 
 
 /* --- for live.h --- */
 
-/* With an expression that is NULL after it, a write that only takes that expression's locks. */
+/* The start of a write that changes no row. The caller appends an expression that yields NULL, so
+ * that the write only takes that expression's locks. */
 const struct term *each_row_no_write(struct emit *m, const struct my_table *t, enum ast_kind kind);
 /* Such an expression. It keeps the values of a query's row as EACH_ROW_COMPUTED, from 1 on. If
  * there is no row, the script skips the queued one. */

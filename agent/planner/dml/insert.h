@@ -31,10 +31,10 @@ struct insert {
 	bool wrapped;		    /* its rows go through another query */
 	bool deletes;		    /* insert_replace.c */
 	bool closes_up;		    /* skipped rows leave their ids to the next ones */
-	bool offers_ids;	    /* its ids pass through my_id() */
+	bool offers_ids;	    /* AUTO_INCREMENT values pass through my_id() */
 	bool names_unselected;	    /* its upsert reads a column that the query does not select */
 	uint32_t before;	    /* rows in the statements before this one */
-	struct scope_table *source; /* of its query: what ON DUPLICATE KEY UPDATE may name */
+	struct scope_table *source; /* query tables that ON DUPLICATE KEY UPDATE may name */
 	uint32_t named_n;	    /* columns of the query after the listed ones, for the same */
 	struct changed row;	    /* for values that name columns; row.table NULL: not made yet */
 	struct slice *spelled;	    /* a row's values, for spelling.h; NULL: it has no such keys */
@@ -107,7 +107,8 @@ bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice que
 /* Binds the added columns that are still unbound. Returns SQL that saves their values for the row,
  * to follow the WHERE of ` new`; empty if none needs it. */
 struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_columns *all);
-/* The same if it runs row by row. Returns the items to append to the row's own. */
+/* Like insert_carry(), for an INSERT that runs row by row: binds the added columns to queued
+ * values. Returns the items to append to the row's own. */
 struct slice insert_queue_named(struct emit *m, struct insert *in, const struct plan_columns *all);
 
 /* --- insert_replace.c --- */

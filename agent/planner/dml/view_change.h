@@ -23,7 +23,8 @@ struct view_rows {
 
 struct view_base {
 	const struct my_table *view, *table;
-	const uint32_t *columns; /* by the view's: the table's, or one of the two values above */
+	/* By column of the view: the table's column, VIEW_EXPRESSION or VIEW_OTHER_TABLE. */
+	const uint32_t *columns;
 	const struct view_rows *rows;	 /* in the view's FROM */
 	const struct view_base *checked; /* the outermost view WITH CHECK OPTION, or NULL */
 	bool joins;

@@ -96,7 +96,8 @@ struct typed dump_rows_checked(struct emit *m, struct typed item)
 
 /* --- loading one --- */
 
-/* A dump of rows alone is known by the settings at its start, and the declared types must do. */
+/* A dump without table definitions has no storage class digits, so they are derived from the
+ * declared types. Such a dump is recognized by the settings that it makes at its start. */
 static struct slice declared_classes(struct emit *m, const struct my_table *t)
 {
 	if (!emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO) ||

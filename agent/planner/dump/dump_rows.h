@@ -16,7 +16,7 @@
 
 #define DUMP_ROWS_VARIABLE "drover_dump_classes" /* the digits, a blank and the table's name */
 
-/* An expression for the table's digits, which is '' if it has no rows or needs none. */
+/* An expression for the table's storage class digits; '' if it has no rows or needs no digits. */
 const struct term *dump_rows_classes(struct emit *m, const struct catalog_table *t);
 
 /* Is `select` the query with which mysqldump and its like read a table? */

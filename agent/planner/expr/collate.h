@@ -63,13 +63,14 @@ const char *collate_of_parent(const struct catalog *c, const struct my_foreign *
 /* The collation with which a column is declared. Strings that are equal by it are equal in MySQL.
  */
 const char *collate_declared(struct my_type t);
-/* The type of the one whose collation applies. */
+/* A VARCHAR type with the collation that takes precedence when `a` is compared with `b`. */
 struct my_type collate_chosen(struct typed a, struct typed b);
 void collate_copy(struct typed *to, struct typed from);
 /* Turns a string into a value whose bytes compare as it does. */
 struct typed collate_key(struct emit *m, struct typed t);
 
-/* A column that is compared by a substitute although there are true weights now; or NULL. */
+/* The first column that still uses a substitute for a collation that is now implemented; or
+ * NULL. */
 const struct my_column *collate_substituted(const struct my_table *t);
 /* Warns if the collation is not implemented. */
 void collate_warn(struct emit *m, uint16_t collation);

@@ -43,7 +43,7 @@ enum compare_use { USE_EQUAL, USE_UNEQUAL, USE_IN, USE_BETWEEN, USE_OTHER };
 /* If `t` is a constant that is not the date or time which `with` needs, fails or warns, and returns
  * what is compared in its place. */
 struct typed compare_check(struct emit *m, struct typed t, struct typed with, enum compare_use use);
-/* Makes a write fail when it runs, if `t` is a computed string with that fault. */
+/* Makes a write fail at run time if the computed string `t` is not a valid date or time. */
 struct typed compare_require_time(struct emit *m, struct typed t, struct typed with);
 /* Without mysql_defaults, DELETE reads any string as a number. It must still fail if the bound of a
  * range does not even begin with one. */
@@ -70,7 +70,7 @@ struct typed compare_side(struct emit *m, struct typed t, struct typed with);
 /* Converts the left side and adds the collation. `right` is from compare_side. */
 const struct term *compare_left(struct emit *m, struct typed left, struct typed right,
 				const char *operation);
-/* Would it change the left side's value? */
+/* Would compare_left() change the left side's value? */
 bool compare_converts(struct emit *m, struct typed left, struct typed right);
 /* Where either side is JSON, both are compared by this. */
 struct typed compare_json_key(struct emit *m, struct typed t);

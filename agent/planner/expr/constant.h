@@ -13,7 +13,8 @@ struct typed constant_negative(struct emit *m, const struct ast *number);
  * one that is my_type.corrected get them through my_double('…') instead. The stored values of other
  * types must still equal the literals that earlier releases wrote. */
 bool constant_is_exact_for(const struct emit *m, struct my_type type);
-/* The same for computed decimals, unless they may come from a column of the other kind. */
+/* Like constant_is_exact_for(), for computed decimals. False once the statement has named a DECIMAL
+ * column that is not my_type.corrected. */
 bool constant_is_exact_in_expression(const struct emit *m);
 /* Must the planner write the column's default, since SQLite could misread its own? */
 bool constant_is_misread_default(const struct my_column *c);

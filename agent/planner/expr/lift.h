@@ -53,8 +53,8 @@ struct lift {
 struct lifting {
 	const struct shape *shape;
 	struct lift lifts[SHAPE_LITERALS_MAX];
-	bool any;   /* the last planning has lifted one */
-	bool again; /* it has pinned one of these, so its plan is void */
+	bool any;   /* the last planning pass has lifted a literal */
+	bool again; /* a lifted literal was pinned later, so the statement must be planned again */
 };
 
 void lift_begin(struct lifting *l, const struct shape *shape);

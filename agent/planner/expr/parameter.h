@@ -23,9 +23,9 @@ struct typed parameter_stored(struct emit *m, struct typed t, struct my_type col
 struct typed parameter_as_double(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */
 struct typed parameter_as_number(struct emit *m, struct typed t);
-/* Converts a parameter that is compared with another one beside a number. */
+/* Converts an untyped parameter to a number: for the second ? in `? IN (?, 1)` and the like. */
 struct typed parameter_to_number(struct emit *m, struct typed t);
-/* LEAST(?, ?) and GREATEST(?, ?) compare numbers if their result meets one. */
+/* Makes LEAST(?, ?) and GREATEST(?, ?) compare numerically if `with` is a numeric type. */
 struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type with);
 /* Resolves `t` for a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);

@@ -187,7 +187,8 @@ static struct typed member(struct emit *m, const struct ast *x)
 		     t.type.base == MY_JSON ? "''" : "'[null]'");
 }
 
-/* A binary string decides, unless it is made of literals and stands beside a column. */
+/* Does `t` force a match by bytes? A binary string does, unless it is made of literals and `other`
+ * is a string whose collation takes precedence, such as a column. */
 static bool decides(struct typed t, struct typed other)
 {
 	return (my_type_binary(t.type) ||

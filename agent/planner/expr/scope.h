@@ -12,7 +12,7 @@ struct scope_column {
 	const struct my_table *table; /* where it comes from; NULL: an expression's */
 	const struct my_column *column;
 	struct slice as; /* SQLite's expression for it, if it is not `alias`.`name` */
-	const struct plan_column *inner;    /* what a subquery in FROM has here */
+	const struct plan_column *inner;    /* the result column of a subquery in FROM */
 	const struct plan_column *selected; /* what a view's query has here */
 	bool widened;	  /* an integer that a view or subquery computes: typed.declared */
 	bool keeps_name;  /* a result has this spelling of the name, not that of the query */
@@ -39,7 +39,7 @@ struct scope_item {
 	const struct scope *scope; /* in which `x` stands */
 };
 
-/* A column that a name without a table means, and that a star stands for. */
+/* A column that an unqualified name can refer to, and that `*` expands to. */
 struct scope_seen {
 	const struct scope_table *table;
 	const struct scope_column *column;

@@ -27,11 +27,12 @@ struct typed {
 	bool fraction; /* of unknown type, but computed with a decimal fraction */
 	bool keyed;    /* a decimal column as it is stored: my_type_keyed */
 	bool utc;      /* a TIMESTAMP as it is stored, while the session's zone is another */
-	bool small;    /* a literal that is no real beyond TYPED_SMALL */
+	bool small;    /* a floating-point literal below TYPED_SMALL */
 	bool declared; /* an integer with the size that a definition gave it; MySQL sends others as
 			  BIGINT */
 	bool equated;  /* the left side of = or IN */
-	/* A constant that is no date or time, so one is converted to its type: compare_check() */
+	/* A constant that is not a valid date or time, so the date or time that it is compared with
+	 * is converted to the constant's type instead: compare_check(). */
 	bool incomparable;
 	uint8_t way; /* of a comparison's left side: compare_common_way(); 0: as the types say */
 	uint8_t coercion; /* MySQL's COERCIBILITY(): the lower one's collation compares */
@@ -110,7 +111,7 @@ struct typed typed_whole(uint32_t length, bool is_unsigned);
 /* The result of a calculation with parameters, or with columns that have SQLite's rules: a number
  * whose type is known only at run time. */
 struct typed typed_any_number(void);
-/* The value of such a column that is declared as a number: one of SQLite's, as a rule. */
+/* The value of a column with SQLite's rules and a numeric type: usually a SQLite number. */
 struct typed typed_declared_number(void);
 /* A value that may be either: IF(x, a, b). */
 struct typed typed_common(struct typed a, struct typed b);
@@ -131,7 +132,7 @@ bool typed_is_double(struct typed t); /* FLOAT, DOUBLE */
 bool typed_is_number(struct typed t); /* of a numeric type, or typed_any_number */
 /* A number that may have more digits than SQLite's have, and then is a string. */
 bool typed_is_long(struct typed t);
-/* A column of a table, as it is. */
+/* Is it a bare column of a base table, not of a view or subquery? */
 bool typed_is_kept(struct typed t);
 /* A FLOAT as it is stored: 1.1 in single precision is another number than 1.1. */
 bool typed_is_single(struct typed t);

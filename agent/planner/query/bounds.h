@@ -5,7 +5,7 @@
 
 #include "agent/planner/expr/typed.h"
 
-#define BOUNDS_MAX 16 /* of a WHERE's conditions that are looked at */
+#define BOUNDS_MAX 16 /* at most this many conditions of a WHERE are examined */
 
 struct select;
 
@@ -18,7 +18,8 @@ struct base {
 /* One of the conditions that AND joins. */
 struct bound {
 	const struct ast *x;
-	struct base on; /* if an index on this column can search by it, and the rest is constant */
+	/* The column, if x compares it with constants in a way that an index can serve. */
+	struct base on;
 	enum { BOUND_EQUAL, BOUND_LIST, BOUND_RANGE } kind;
 	bool joins; /* it is in the ON of an inner join */
 };
@@ -31,7 +32,7 @@ struct bounds {
 
 /* How far a key can search by the bounds. */
 struct reach {
-	uint32_t bounds;  /* a bit for each one that it uses */
+	uint32_t bounds;  /* a bit for each bound that the key uses */
 	uint32_t equal_n; /* its first parts, which have one value each */
 	bool range;	  /* a part is searched by a range */
 	bool unique;	  /* it finds a row at most for each value that is given */

@@ -7,7 +7,8 @@
 #include "common/mysql/number.h"
 
 #define LIMIT_DIGITS_MAX 4 /* for more rows, sorting all is as quick */
-#define TWICE_HEIGHT_MAX 8 /* of a WHERE that is written for MIN and for MAX */
+/* Maximum tree height of a WHERE that has to be written twice, for MIN and for MAX. */
+#define TWICE_HEIGHT_MAX 8
 
 /* --- which statements --- */
 

@@ -29,7 +29,7 @@ struct wish {
 struct scope_cte {
 	const struct scope_cte *next;
 	struct slice name;
-	struct slice as; /* its name in SQLite, where `name` would hide a table from views */
+	struct slice as; /* alias in SQLite, since `name` could hide a table that a view uses */
 	const struct ast *query, *names;
 	struct plan_columns columns;
 	bool ready;

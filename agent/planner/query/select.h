@@ -14,7 +14,7 @@ struct select {
 	struct scope scope;
 	struct scope_item *items;
 	struct typed *resolved; /* the items before select_convert */
-	struct typed *values;	/* and after it */
+	struct typed *values;	/* the items after select_convert */
 	struct plan_column *columns;
 	uint32_t n, room;
 	const struct term *from, *where; /* " FROM …", " WHERE …" */
@@ -23,9 +23,10 @@ struct select {
 	struct term *extra;		 /* hidden columns after them, each after a comma */
 	bool by_texts; /* a key of GROUP BY has another order as SQLite's text: an ENUM, a TIME */
 	bool apart;    /* ORDER BY is in a query without the items */
-	bool exposes_first;	 /* a subquery reads columns of each group's first row */
-	bool needs_row;		 /* it has no FROM, and outer_tied() needs a column */
-	const struct ast **keys; /* what those of GROUP BY mean; set by full_group_check */
+	bool exposes_first; /* a subquery reads columns of each group's first row */
+	bool needs_row;	    /* it has no FROM, and outer_tied() needs a column */
+	/* The expressions that the GROUP BY keys stand for; set by full_group_check. */
+	const struct ast **keys;
 	uint32_t keys_n;
 	struct first first;
 	struct select *next; /* in wish.united */
@@ -90,7 +91,8 @@ const struct ast *rollup_key(const struct scope *s, const struct ast *by);
 /* The place of an expression among the keys, or UINT32_MAX. From the scope's keys_n on, it is NULL.
  * For columns, scope_find sees to that. */
 uint32_t rollup_place(const struct scope *s, const struct ast *x);
-struct typed rollup_total(struct emit *m, struct typed key); /* its NULL */
+/* The NULL that replaces `key` in a row of totals. */
+struct typed rollup_total(struct emit *m, struct typed key);
 /* Adds the hidden keys by which the parts are put together. */
 void rollup_keys(struct select *s);
 /* GROUPING(a, b) has a bit for each key that the row aggregates over */

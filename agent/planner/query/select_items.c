@@ -350,7 +350,8 @@ static void add_expression(struct select *s, const struct ast *item, struct slic
 	const struct ast *grouped = s->scope.grouped;
 	uint32_t key = key_place(s, name);
 
-	if (key != UINT32_MAX) /* it is no aggregate, and has its columns as the rows do */
+	/* A GROUP BY key is not an aggregate: its columns have the values of the input rows. */
+	if (key != UINT32_MAX)
 		s->scope.grouped = NULL;
 	struct typed t = parameter_passed(s->m, resolve(s->m, x));
 	s->scope.grouped = grouped;

@@ -33,8 +33,8 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 		    bool if_not_exists);
 void spelling_drop_index(struct emit *m, const struct my_table *t, const struct my_column *c);
 
-/* The table's column that begins a key and has other spellings, if it is one; also when a subquery
- * in FROM has it. */
+/* Finds the table column behind `t`, also through a subquery in FROM, if it is the first column of
+ * a key and equal values can be spelled differently. */
 struct spelling_place {
 	const struct my_table *table;
 	const struct my_column *column;
@@ -47,7 +47,8 @@ const struct term *spelling_side(struct emit *m, struct typed t, struct typed co
  * do not depend on a row. */
 const struct term *spelling_equal(struct emit *m, struct typed column, struct operands values,
 				  bool list);
-/* What follows `a = b` in ON or WHERE: it is true, too, and can be found by a key of either. */
+/* Redundant conditions to append to `a = b` in ON or WHERE, so that SQLite can search by a key of
+ * either side. NULL in other clauses. */
 const struct term *spelling_search(struct emit *m, struct typed a, struct typed b);
 /* For `column IN (SELECT …)`: a table of the spellings of `value`. NULL: the key cannot find them.
  */

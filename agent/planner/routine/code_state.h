@@ -19,7 +19,7 @@ struct code_builder {
 	struct ast_memory *memory;
 	struct err *e;
 	int rc;
-	uint16_t collation; /* of variables that name none */
+	uint16_t collation; /* for variables that are declared without a collation */
 	struct label *labels;
 	uint32_t labels_n;
 	/* The labels that can be named here: a handler knows none of those around it. */

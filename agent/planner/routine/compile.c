@@ -350,7 +350,8 @@ static void put_stored(struct emit *m, struct compiling *k, struct scope_table *
 			  steps, call, k->writes));
 }
 
-/* A write that changes no row, but has the stored trigger, and so takes its locks. */
+/* Evaluates `call` in a write that changes no row. The write includes the table's stored trigger,
+ * and so takes the trigger's locks. */
 static void put_in_script(struct emit *m, const struct my_table *t, enum word event,
 			  const struct term *call)
 {

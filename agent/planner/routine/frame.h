@@ -18,7 +18,7 @@
 #include "common/mysql/schema/definition.h"
 #include "common/proto/sql.h"
 
-#define FRAME_HANDLERS_MAX 16 /* that run at once, one inside of the other */
+#define FRAME_HANDLERS_MAX 16 /* maximum nesting depth of running handlers */
 
 /* An error, a warning, or that there are no more rows. */
 struct raised {
@@ -41,7 +41,7 @@ struct opened {
 	uint32_t columns_n;
 	struct my_type *types; /* of the columns; NULL: not known */
 	struct slice *names;   /* NULL: as the types */
-	struct rd row;	       /* the one that FOR has */
+	struct rd row;	       /* the current row of a FOR loop */
 	bool open;
 };
 

@@ -17,7 +17,7 @@ bool results_keep(struct results *to, uint32_t at, const struct my_type *type, s
 		v.s = slice_of(text, v.s.n);
 	}
 	to->all[to->n] = (struct returned){.at = at, .type = *type, .value = v};
-	to->all[to->n].type.values = NULL; /* they go with the function */
+	to->all[to->n].type.values = NULL; /* freed with the function */
 	to->all[to->n++].type.values_n = 0;
 	return true;
 }

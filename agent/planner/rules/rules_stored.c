@@ -170,7 +170,7 @@ static void put_touches(struct rule_program *p)
 static const struct stored_rule {
 	const char *name;
 	enum word time, event;
-	uint32_t columns; /* that it computes; 0: it checks */
+	uint32_t columns; /* flags of the columns that the rule computes; 0: it only checks */
 } rules[] = {
 	{"before insert", W_BEFORE, W_INSERT, 0},
 	{"before update", W_BEFORE, W_UPDATE, 0},

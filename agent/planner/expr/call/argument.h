@@ -23,7 +23,7 @@ struct typed argument_amount(struct emit *m, const struct ast *x);
  * variable. false: it is not. */
 bool argument_known(struct emit *m, const struct ast *x, int64_t *ret);
 
-/* Is that argument, from 0, one of these? */
+/* Is the call's argument at `place` (from 0) an integer count or position, as in LEFT(s, n)? */
 bool argument_counts(const struct ast *call, unsigned place);
 /* A date or time. The YEAR 2024 becomes 2024-00-00. */
 struct typed argument_moment(struct emit *m, const struct ast *x);
@@ -32,7 +32,7 @@ struct typed argument_year(struct emit *m, struct typed t);
 /* The fractional-second digits of x, as a date or time, or else as a number of seconds. -1: it
  * depends on the value. */
 int argument_digits(const struct ast *x, struct typed t, bool of_moment);
-/* Gives a time that many. */
+/* Converts a time to `digits` fractional-second digits. Does nothing if `digits` is negative. */
 struct typed argument_show_digits(struct emit *m, struct typed t, int digits);
 
 #endif

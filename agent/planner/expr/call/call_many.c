@@ -3,7 +3,8 @@
 
 #define ARGUMENTS_MAX 127 /* SQLite's */
 #define MANY_MAX 16000	  /* through my_many */
-#define REPLACES_FEW 8	  /* stay as they are, and have their lengths counted */
+/* Up to this many nested REPLACE calls are not merged, so their result lengths are computed. */
+#define REPLACES_FEW 8
 
 _Static_assert(MANY_MAX <= ARGUMENTS_MAX * ARGUMENTS_MAX, "two levels hold them all");
 

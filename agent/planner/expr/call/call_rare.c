@@ -41,7 +41,7 @@ static struct typed to_char(struct emit *m, const struct ast *x)
 				    : term_word(m, "'YYYY-MM-DD HH24:MI:SS'"));
 }
 
-/* SFORMAT(format, x…): decimals are doubles to it, and all that is no number a string. */
+/* SFORMAT(format, x…) formats decimals as doubles, and all non-numeric arguments as strings. */
 static struct typed sformat(struct emit *m, const struct ast *x)
 {
 	struct operands arguments = resolve_each(m, x->first, NULL, resolve_value);
