@@ -17,13 +17,13 @@
 struct asker {
 	struct client *client;
 	struct caller *caller;
-	const struct conf_node *node; /* the one that it turns to first */
+	const struct conf_node *node; /* the node that gets each request first */
 	const char *namespace;	      /* borrowed; NULL: main */
 	uint32_t timeout_ms;	      /* for each request */
 	/* Private: */
 	pthread_mutex_t lock;
 	pthread_cond_t came_cond;
-	bool came;	 /* the answer */
+	bool came;	 /* the response has arrived */
 	struct buf body; /* the answer, encoded: the client's copy does not last */
 };
 

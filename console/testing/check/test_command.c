@@ -19,7 +19,7 @@ static int run_steps(struct consistency *c, struct step_list *steps, struct err 
 	return rc;
 }
 
-/* Adds how the cluster is now, and says what mends it. */
+/* If the cluster did not respond, adds the verdict of `drover status` to the error. */
 static void explain(struct cli *cli, struct err *e)
 {
 	int code = cli_exit_code(e->code);

@@ -18,7 +18,7 @@ struct adding {
 	struct cluster_view *view;
 	struct fault_spec spec;
 	struct fault_spec_options options;
-	bool loses; /* there is a quorum now, but may be none then */
+	bool loses; /* there is a quorum now, but the fault may break it */
 	bool by_os;
 };
 

@@ -40,7 +40,7 @@ static int reconnect(struct cli *cli, const struct conf_node *node, struct err *
 	return 0;
 }
 
-/* Whether the node is a voter with a leader, and too few others are. */
+/* Whether the node is a voter that knows a leader, and the other such voters are no majority. */
 static bool quorum_needs(const struct cluster_view *view, const struct conf_node *node)
 {
 	unsigned others = 0;

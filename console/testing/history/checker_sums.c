@@ -132,7 +132,8 @@ static void begin_key(struct sums *s, uint32_t from, uint32_t to)
 	}
 }
 
-/* Returns the first operation up to which all acknowledged changes were over at this event. */
+/* Returns the position of the first acknowledged change that had not completed before this event,
+ * or s->n if there is none. */
 static uint32_t first_open(const struct sums *s, uint32_t event)
 {
 	uint32_t low = 0, high = s->n;

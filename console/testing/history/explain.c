@@ -10,7 +10,7 @@ struct range {
 	int64_t low, high;
 };
 
-/* The choices that remain for the group at this position, of which `taken` changes are chosen. */
+/* The search tries taking from `taken` (the current choice) to `most` changes of one group. */
 struct frame {
 	int64_t taken, most;
 };

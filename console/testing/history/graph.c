@@ -215,7 +215,7 @@ void graph_cycle(struct graph *g, uint32_t mask, struct cycle *ret_cycle)
 	mask |= EDGE_PASS;
 	find_groups(g, mask);
 	for (uint32_t i = 0; i < g->nodes && best > 2; i++) {
-		/* If the steps are used up, one way must still be found, whatever it takes. */
+		/* The step limit applies only once a cycle has been found. */
 		uint32_t one = UINT32_MAX;
 		if (!find_way(g, mask, i, i, best, ret_cycle->n ? &steps : &one, &length))
 			continue;

@@ -54,7 +54,7 @@ struct search {
 	uint32_t values_n;
 	uint32_t *needed;      /* by value: number of unplaced operations that must have read it */
 	uint64_t *last_needed; /* by value: begin of the last of them, placed or not */
-	uint32_t *way;	       /* by value: last round in which it was on the way */
+	uint32_t *way;	       /* by value: last round in which it could lead to a needed value */
 	uint32_t round;
 	uint32_t *seekers; /* by value: like `needed`, with those of unknown outcome */
 	uint32_t *writers; /* by value: number of operations that can still write it */

@@ -48,13 +48,13 @@ struct sample {
 	uint32_t commits; /* number of commits in the interval of the next three values */
 	uint32_t commit_p50_us, commit_p99_us, commit_max_us;
 	uint64_t syncs;			   /* of the log, since the agent's start */
-	uint32_t sync_p50_us, sync_p99_us; /* of the newest ones */
+	uint32_t sync_p50_us, sync_p99_us; /* of the newest syncs */
 	char sync_state[16];		   /* "leader", "synced", … */
 	uint32_t source;		   /* id of the node that a replica follows; 0: none */
 	uint32_t retries;
 	const char *error; /* why a replica follows no node; "" */
 	json_t *problems;  /* as the agent reports them; NULL: none, or the agent is too old */
-	json_t *files;	   /* its chunks and file systems; NULL: too old to keep any */
+	json_t *files;	   /* its chunks and file systems; NULL: the agent is too old */
 	uint32_t groups_n, links_n, faults_n;
 	const struct group_status *groups; /* in ascending order of group */
 	const struct link_status *links;   /* in ascending order of peer */

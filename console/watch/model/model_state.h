@@ -30,7 +30,7 @@ struct track {
 	size_t n, room;
 	struct sample **samples;	       /* one block for each, which also holds its lists */
 	struct sample silent;		       /* the newest sample, marked as silent */
-	uint64_t snapshots[STATUS_GROUPS_MAX]; /* the newest one for which there was an event */
+	uint64_t snapshots[STATUS_GROUPS_MAX]; /* by group: index of the newest snapshot seen */
 	/* The lag that the groups' leaders reported last. */
 	struct lag_told {
 		uint64_t at_us, entries;
@@ -64,7 +64,7 @@ struct judged;
 struct model {
 	uint64_t begin_us, opened_us, end_us;
 	uint64_t past_version;
-	uint64_t election_us; /* of the last event for one */
+	uint64_t election_us; /* time of the last election event */
 	uint64_t version;     /* increases with all news */
 	char cluster_id[CONF_ID_MAX];
 	unsigned shards;

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Flags of `load run` that only workers know, and a plan therefore does not. */
+/* Flags of `load run` that are no plan options and are passed on to the workers unchanged. */
 static const char *const for_workers[] = {"timeout", "concurrency",	"replace",
 					  "append",  "update-existing", NULL};
 #define PASSED_MAX LIMITS_MAX

@@ -50,7 +50,7 @@ static int read_namespace(const struct cli *cli, unsigned platforms, struct plan
 	return kubernetes_check_namespace(o->namespace, e);
 }
 
-/* What the workers would reject about the mixed phase is rejected now. */
+/* Checks the options of the mixed phase now, so that the workers do not reject them later. */
 static int check_mix(const struct cli *cli, const struct plan *p, struct err *e)
 {
 	const struct plan_options *o = &p->options;

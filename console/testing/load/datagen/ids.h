@@ -10,7 +10,8 @@
 
 /* A UUID of version 4 (RFC 9562). Different rows have different ones. */
 void uuid_make(uint64_t seed, uint64_t row, uint8_t *ret_id);
-/* The row that may have this UUID. Whoever asks makes the UUID of that row and compares. */
+/* Returns the only row that can have this UUID. To be sure, the caller must compare it with
+ * uuid_make of that row. */
 uint64_t uuid_row(uint64_t seed, const uint8_t *id);
 /* Writes UUID_TEXT_BYTES, without a NUL. */
 void uuid_put(char *to, const uint8_t *id);

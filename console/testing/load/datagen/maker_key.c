@@ -4,9 +4,9 @@
 /* One part of a key, or a column that is unique by itself. */
 struct finder {
 	struct finder *after;
-	const struct picker *picker; /* NULL: such a column */
-	struct finder *parent;	     /* of a link */
-	struct maker maker;	     /* of others */
+	const struct picker *picker; /* NULL: a column that is unique by itself */
+	struct finder *parent;	     /* for a link: finds the parent's row */
+	struct maker maker;	     /* used if it is not a link */
 	struct data_columns places;  /* where its values are among those of the key */
 };
 

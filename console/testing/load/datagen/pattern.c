@@ -280,7 +280,7 @@ static bool find_index(struct slice text, size_t at, size_t after_least, size_t 
 		row = row * 10 + text.p[i] - '0';
 		if (after >= after_least && after <= after_most && has(ctx, row))
 			return true;
-		if (row == 0) /* no number begins with more zeros */
+		if (row == 0) /* an index has no leading zeros */
 			return false;
 	}
 	return false;

@@ -19,7 +19,7 @@ struct pool {
 void *pool_take(struct pool *p, size_t size);
 /* Copies n bytes and puts a NUL behind them. */
 char *pool_copy(struct pool *p, const void *text, size_t n);
-/* Frees everything that was taken, but keeps some memory for what will be. */
+/* Frees all allocations, but keeps some memory for reuse. */
 void pool_clear(struct pool *p);
 void pool_done(struct pool *p);
 

@@ -138,7 +138,7 @@ bool rows_find(struct rows *r, const struct cell *key, uint64_t *ret_row)
 
 	if (!maker_find_key(r->finder, &room, key, &row))
 		return false;
-	/* maker_find has compared a key that is one plain column. */
+	/* Compare the key, unless it is one plain column: maker_find has checked that. */
 	if (t->primary.n > 1 || t->columns[t->key].generator->part) {
 		const struct cell *made = rows_key(r, row);
 		for (uint32_t i = 0; i < t->primary.n; i++) {

@@ -1,6 +1,6 @@
 #include "console/testing/load/datagen/words.h"
 
-/* A text of a fixed size is copied faster than one whose end must be found. */
+/* Words are stored in arrays of a fixed size with their length, which makes copying faster. */
 #define W(text)                        \
 	{                              \
 		sizeof(text) - 1, text \

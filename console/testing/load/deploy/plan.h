@@ -29,7 +29,7 @@
 #define PLAN_KEEPER PLAN_NAME "-results" /* holds the results on Kubernetes */
 #define PLAN_USER 10001u		 /* of drover's image */
 
-/* --- what is asked for --- */
+/* --- the options --- */
 
 struct plan_preset {
 	const char *name;
@@ -69,7 +69,7 @@ struct plan_options {
 	const char *listen;  /* IP:PORT of this machine for the aggregator's page; NULL: none */
 };
 
-/* --- what comes of it --- */
+/* --- the resulting plan --- */
 
 struct plan_pair {
 	const char *name, *value;
@@ -182,7 +182,7 @@ const struct plan_preset *plan_preset_find(const char *name); /* NULL: none */
 const struct plan_volume *plan_volume_find(const struct plan *p, const char *name);
 const char *plan_namespace(const struct plan *p);
 
-/* --- for those who fill it --- */
+/* --- helpers for building a plan --- */
 
 /* All return texts that live as long as the plan; "" after a failure, which plan_make reports. */
 const char *plan_text(struct plan *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

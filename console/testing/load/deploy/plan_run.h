@@ -16,8 +16,8 @@ struct plan_run_options {
 	const char *results_dir; /* is there, without results of an earlier test */
 	const char *output_dir;	 /* for the files; NULL: RESULTS/containers */
 	bool keep;		 /* the containers stay */
-	bool (*stopped)(void);	 /* as cli_interrupted: the workers are to end */
-	void (*go_on)(void);	 /* as cli_go_on: the end may take its time */
+	bool (*stopped)(void);	 /* as cli_interrupted: whether to stop the workers */
+	void (*go_on)(void);	 /* as cli_go_on: clears ^C for an orderly shutdown */
 };
 
 /* Whether the options make a plan, and there are an engine, Compose and the workers' image; changes

@@ -21,7 +21,7 @@ struct kubernetes_document {
 	char file[64];
 	struct buf text;
 	bool secret;	/* holds the password */
-	bool apart;	/* not for the file that has all the others */
+	bool apart;	/* left out of the combined file */
 	bool on_demand; /* must not be applied with the others */
 };
 struct kubernetes_documents {

@@ -9,8 +9,8 @@
 
 struct json_row {
 	const struct data_table *table;
-	struct buf names; /* private: {"id":,"name": */
-	uint32_t *ends;	  /* of each of them */
+	struct buf names; /* private: the text before each value: {"id":,"name": */
+	uint32_t *ends;	  /* by column: where its text in `names` ends */
 };
 
 int json_row_init(struct json_row *r, const struct data_table *t, struct err *e);

@@ -17,7 +17,7 @@ struct curve {
 	} points[RESULT_STAGES_MAX];	  /* by their planned rate */
 	size_t n;
 	double most_rate;
-	int least_power, most_power; /* of ten: the ends of the latency axis, in milliseconds */
+	int least_power, most_power; /* the latency axis spans 10^least to 10^most milliseconds */
 };
 
 /* A stage without a rate is left out: its latencies do not count from a planned start. Returns

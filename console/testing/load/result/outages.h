@@ -13,7 +13,7 @@
 
 #define OUTAGE_US 1000000
 #define OUTAGE_FACTOR 10
-#define OUTAGES_MAX 256 /* beyond, the shortest is only counted */
+#define OUTAGES_MAX 256 /* with more, the shortest outage is counted but not listed */
 
 struct outages {
 	uint64_t successes;

@@ -29,11 +29,11 @@ struct result_table {
 struct result_environment {
 	uint32_t cpu_cores;
 	uint64_t memory_mb;
-	bool tmpfs; /* the results or data directory is one */
+	bool tmpfs; /* the results or data directory is on a tmpfs */
 	uint64_t tmpfs_size_mb;
 	double cpu_limit; /* cores; 0: none */
 	uint64_t memory_limit_mb;
-	char warning[256]; /* less than was asked for; "" */
+	char warning[256]; /* about fewer resources than requested; "": none */
 };
 
 /* Outcome of comparing the data with what must be there. */

@@ -168,7 +168,7 @@ static void remove_event(struct result_phase *p, size_t i)
 	memmove(&p->events[i], &p->events[i + 1], (--p->events_n - i) * sizeof p->events[0]);
 }
 
-/* Restarts are few, and are never omitted for an outage. */
+/* Ranks events for a full list: longer outages rank higher, and restarts (few) highest. */
 static uint64_t importance(const struct result_event *v)
 {
 	return v->type == RESULT_RESTART ? UINT64_MAX : v->to_ms - v->from_ms;

@@ -18,9 +18,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define RESULT_INTERVALS_MAX 600 /* beyond, two neighbours become one */
+#define RESULT_INTERVALS_MAX 600 /* with more, neighbouring intervals are merged */
 #define RESULT_KINDS_MAX 32
-#define RESULT_EVENTS_MAX 64 /* beyond, the shortest outage is only counted */
+#define RESULT_EVENTS_MAX 64 /* with more, the shortest outage is counted but not listed */
 #define RESULT_STAGES_MAX 64
 #define RESULT_BOUND_MAX 160
 

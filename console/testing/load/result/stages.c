@@ -153,7 +153,7 @@ static struct votes votes_for(const struct result_stages *s, double rate)
 
 	for (size_t i = 0; i < s->n; i++) {
 		const struct result_stage *stage = &s->items[i];
-		/* Rates have been through JSON. */
+		/* Compare with a tolerance, because JSON may have rounded the rates. */
 		if (fabs(stage->rate - rate) > rate * 1e-9)
 			continue;
 		if (stage->verdict == STAGE_KEPT)

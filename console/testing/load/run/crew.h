@@ -38,7 +38,7 @@ struct crew_member {
 	struct session session;
 	struct tally_caller tally;
 	uint32_t kind;	     /* of the operation under way; set before crew_insist */
-	atomic_bool waiting; /* for the server */
+	atomic_bool waiting; /* it is waiting for the server */
 	bool prepared;
 	/* By index in worker_options.schema; NULL: not needed so far. */
 	struct rows **rows;
@@ -71,7 +71,7 @@ struct crew {
 	struct crew_stripe *stripes; /* TALLY_STRIPES for each kind */
 	struct tally tally;
 	atomic_bool stop;
-	_Atomic uint32_t connected; /* or failed to connect once */
+	_Atomic uint32_t connected; /* members that connected, or failed to once */
 	_Atomic uint32_t running;
 	_Atomic uint64_t ended_us;
 	pthread_mutex_t lock; /* protects all below */
@@ -87,7 +87,7 @@ int crew_open(struct crew *c, struct err *e);
  * failure of a member, or ERR_CLOSED if `stopped` returned true. */
 int crew_round(struct crew *c, struct result *r, struct result_phase *phase, struct err *e);
 void crew_close(struct crew *c);
-/* All three. */
+/* Calls crew_open, crew_round and crew_close. */
 int crew_run(struct crew *c, struct result *r, struct result_phase *phase, struct err *e);
 
 /* The rows of a table, made by this member alone. */

@@ -41,7 +41,8 @@ static size_t whole_tables(const uint64_t *rows_n, uint32_t tables_n, uint32_t w
 	return n;
 }
 
-/* Begin of a part of the line: total * part / parts, without overflow. */
+/* First row of a part, with the rows of all tables numbered consecutively: total * part / parts,
+ * without overflow. */
 static uint64_t cut(uint64_t total, uint64_t part, uint64_t parts)
 {
 	return total / parts * part + total % parts * part / parts;

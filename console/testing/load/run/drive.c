@@ -10,7 +10,7 @@
 #define GRACE_US_MAX 1000000 /* for late operations, after the duration; at most a tenth of it */
 
 struct driving {
-	struct crew crew; /* first, so that a member finds the rest */
+	struct crew crew; /* must be first: a member's crew is cast to this struct */
 	const struct drive *drive;
 	double rate; /* of this worker */
 	uint64_t warm_up_ms, duration_ms;

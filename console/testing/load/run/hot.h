@@ -7,7 +7,7 @@
 struct hot {
 	uint64_t rows;
 	uint32_t n;
-	uint64_t distance; /* between two of them */
+	uint64_t distance; /* between the numbers of consecutive hot rows */
 };
 
 #define HOT_NONE UINT32_MAX

@@ -4,9 +4,9 @@
 
 #include <math.h>
 
-#define QUIET_MS 1000 /* so much later than due, a report is missed */
+#define QUIET_MS 1000 /* a report that is overdue by this time counts as missed */
 
-/* What the newest interval says; nothing if it is not new any more. */
+/* Adds the values of the worker's newest interval, unless they are stale. */
 static void put_interval(json_t *o, const struct aggregate_worker *w, uint64_t now_ms)
 {
 	const struct result *r = w->result;

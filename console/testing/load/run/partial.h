@@ -33,7 +33,7 @@ uint64_t partial_mixed_ms(const struct partial *p);
 /* Saves the result under way, with `so_far` (may be NULL) appended to its present phase. A failure
  * does not matter. */
 void partial_save(const struct partial *p, const struct result_phase *so_far);
-/* Adds what was before to the result. */
+/* Adds the measurements of the worker's earlier processes to the result. */
 void partial_add(const struct partial *p, struct result *r);
 void partial_done(struct partial *p);
 

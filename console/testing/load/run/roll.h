@@ -15,7 +15,7 @@ struct roll_worker {
 	bool present; /* it has a connection */
 	bool ready[ROLL_PHASES];
 	uint64_t since_ms;		 /* when it came or went */
-	uint32_t offset_ms[ROLL_PHASES]; /* it began so much later than the others */
+	uint32_t offset_ms[ROLL_PHASES]; /* how late it joined each phase */
 	struct result *live;		 /* made of its reports, until it sends its result */
 	bool between_stages;
 	uint32_t measured_round; /* the last one that is in stage_sum */

@@ -28,8 +28,8 @@ struct run_options {
 	uint32_t interval_ms;
 	uint64_t rows; /* to be written in all; 0: unknown */
 	const struct limits *limits;
-	bool (*stopped)(void); /* as cli_interrupted: the workers are to end */
-	void (*go_on)(void);   /* as cli_go_on: the end may take its time */
+	bool (*stopped)(void); /* as cli_interrupted: whether to stop the workers */
+	void (*go_on)(void);   /* as cli_go_on: clears ^C for an orderly shutdown */
 };
 
 /* *ret_aggregate also has the workers that failed. *ret_stopped: it was ended early, and the

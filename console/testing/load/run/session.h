@@ -23,7 +23,7 @@
 struct session {
 	const struct source_kind *kind;
 	const struct connect_options *options;
-	/* Either ends all waiting: */
+	/* Waiting ends as soon as either of these is true: */
 	const atomic_bool *stop;
 	bool (*stopped)(void); /* may be NULL */
 	uint64_t patience_ms;  /* after so long without success, session_retry gives up */

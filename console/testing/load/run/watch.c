@@ -17,7 +17,7 @@ static void hist_since(struct hist *h, const struct hist *before, const struct h
 	*h = *now;
 	for (size_t i = 0; i < HIST_BUCKETS; i++) {
 		uint64_t less = before->buckets[i];
-		/* A worker's final result may take the place of reports that counted more. */
+		/* Stop at 0: a worker's final result may count less than its reports did. */
 		h->buckets[i] -= less < h->buckets[i] ? less : h->buckets[i];
 	}
 	h->count = 0;

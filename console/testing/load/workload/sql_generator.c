@@ -61,7 +61,7 @@ static int read_column(struct schema **ret_schema, const struct schema_reading *
 		       const char *name, struct tree *column)
 {
 	unsigned line = column->line;
-	/* No parameter can have the name of this key. */
+	/* The key column is named "#", which cannot collide with a parameter's name. */
 	struct tree *columns = MAP(2, TREES(TEXT("#"), TEXT(name)), TREES(TEXT("big_int"), column));
 	struct tree *table = MAP(3, TREES(TEXT("name"), TEXT("primary_key"), TEXT("columns")),
 				 TREES(TEXT("#"), TEXT("#"), columns));

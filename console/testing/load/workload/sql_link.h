@@ -36,7 +36,7 @@ enum sql_control { SQL_CONTROL_BEGIN, SQL_CONTROL_COMMIT, SQL_CONTROL_ROLLBACK }
 struct sql_link {
 	struct source base;
 	const struct sql_protocol *protocol;
-	bool prepared; /* all queries are */
+	bool prepared; /* all queries have been prepared */
 	bool broken;   /* it may have an open transaction and must not be used again */
 };
 
@@ -52,7 +52,7 @@ struct sql_protocol {
 	int (*control)(struct sql_link *l, enum sql_control what, struct err *e);
 };
 
-/* Their sources are links. Only open, close and version are set. */
+/* Their `open` returns the `base` of a struct sql_link. Only open, close and version are set. */
 extern const struct source_kind sql_link_mysql, sql_link_postgresql, sql_link_drover_mysql,
 	sql_link_drover;
 

@@ -30,7 +30,7 @@ static void draw_legend(struct pane p, int rows)
 {
 	int x = pane_put(p, 0, 0, STYLE_HEAD, "Write latency") + 2;
 
-	/* Without colours, the scale on the left shows it. */
+	/* Without colours, tall graphs need no colour legend: their axis shows the latency. */
 	bool hot = rows == 1 || !heat_is_plain();
 	if (hot)
 		x = pane_put(p, 0, x, STYLE_DIM, "0.1 ms ");

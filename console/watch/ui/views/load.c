@@ -138,7 +138,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 		draw_numbers(p, s);
 	else
 		pane_put(p, 0, 0, STYLE_DIM, "No load test was running at this time.");
-	/* The workers get the rows that they need, if both graphs are left enough. */
+	/* The graphs get the rows that the workers' table leaves, within their height limits. */
 	int rows = s ? (int)s->n + 2 : 0, side = p.w >= 100, h = (p.h - 2 - rows) / (side ? 1 : 2);
 	h = h < GRAPH_H_MIN ? GRAPH_H_MIN : h > GRAPH_H_MAX ? GRAPH_H_MAX : h;
 	int w = side ? p.w / 2 : p.w;

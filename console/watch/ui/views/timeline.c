@@ -42,7 +42,7 @@ int timeline_reuse(const struct timeline *before, const struct timeline *t, void
 	uint64_t moved = (t->from_us - before->from_us) / t->piece_us;
 	if (moved >= (uint64_t)t->n)
 		return 0;
-	/* The last interval was not complete. */
+	/* The previously last interval was incomplete, so it is not reused. */
 	int whole = t->n - 1 - (int)moved;
 	memmove(pieces, (char *)pieces + moved * size, (size_t)whole * size);
 	return whole;

@@ -1,4 +1,4 @@
-/* Values for columns whose generator the schema leaves away. */
+/* Default generators, for columns for which the schema names none. */
 #include "console/testing/load/datagen/schema_reading.h"
 
 #include "console/testing/load/datagen/calendar.h"

@@ -328,7 +328,7 @@ static int refuse_cycle(const struct schema_reading *r)
 
 	while (t->rank)
 		t++;
-	/* After so many steps the cycle has been entered. */
+	/* Following foreign keys tables_n times is sure to end inside the cycle. */
 	for (uint32_t i = 0; i < r->schema->tables_n; i++)
 		t = waiting_foreign(t)->parent;
 	const struct data_table *at = t;

@@ -14,7 +14,7 @@
 const char *const schema_type_parameters[] = {"length", "width",	"precision",	 "scale",
 					      "values", "element_type", "geometry_type", NULL};
 
-/* Where the parameters of a type stand in the file; NULL: nowhere. In the order of
+/* The YAML nodes of a type's parameters; NULL: not given. In the order of
  * schema_type_parameters. */
 struct parameters {
 	const struct tree *length, *width, *precision, *scale, *values, *element, *geometry;

@@ -240,7 +240,7 @@ int files_part_write(struct files_part *p, const struct source_batch *b, uint64_
 		return 0;
 	int rc = write_rows(p, b->rows, from, to, bytes, e);
 	if (rc < 0) {
-		/* If even that fails, the next one to open the file cuts off what is too much. */
+		/* If truncating fails too, a partial line is cut off at the next open. */
 		if (ftruncate(p->fd, (off_t)size) == 0)
 			p->size_bytes = size;
 		return rc;

@@ -23,7 +23,7 @@ struct files_part {
 	struct buf *buf;     /* borrowed; for what is about to be written */
 	uint64_t from, to;   /* rows `from` to `to` - 1 are in it */
 	uint64_t table_rows; /* of the whole table */
-	bool gaps;	     /* some of these are not */
+	bool gaps;	     /* some rows from `from` to `to` are missing */
 };
 
 /* Opens the file for the first batch of a table, and brings it in order if it has rows already.

@@ -16,10 +16,10 @@ struct mysql_batch {
 	const struct data_table *table;
 	struct mysql_column *columns;
 	struct maria_bind *binds;
-	size_t binds_n; /* room for so many */
+	size_t binds_n; /* capacity of `binds` */
 	uint32_t rows_n, rows_max;
 	size_t number_bytes; /* of one row's numbers */
-	struct buf text;     /* all others */
+	struct buf text;     /* the values that are not numbers */
 };
 
 /* ERR_NOMEM */

@@ -109,7 +109,7 @@ int postgresql_get(struct source *s, struct rows *rows, uint64_t row, struct err
 	if (rc == 0)
 		rc = make_parameters(p, t, t->primary.at, rows_key(rows, row), t->primary.n, key,
 				     e);
-	/* The server has less work with its binary form. */
+	/* Requests the result in binary format, which is less work for the server. */
 	if (rc == 0)
 		rc = pg_finish(&p->link,
 			       libpq.send_prepared(p->link.connection, name, (int)t->primary.n, key,

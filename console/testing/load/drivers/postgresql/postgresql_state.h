@@ -18,7 +18,7 @@ struct postgresql {
 	struct source base;
 	struct pg_link link;
 	struct connect_options options;
-	bool missing;		  /* the database */
+	bool missing;		  /* the database does not exist */
 	uint64_t failed_row;	  /* of the last batch, from 1; 0: not known */
 	struct buf text, scratch; /* of a row or a statement */
 	struct prepared *prepared;
