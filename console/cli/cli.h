@@ -16,7 +16,8 @@ int cli_load(struct cli *cli, struct err *e);
 #define CLI_RESTORE_FILE "restore-unfinished"
 /* Frees everything that cli_load and cli_connect made. */
 void cli_done(struct cli *cli);
-/* ERR_INVALID: it is not within the bounds, which the text names. */
+/* Reads the numeric flag --name. ERR_INVALID: the value is not between `least` and `most`; the
+ * message gives these bounds. */
 int cli_number_within(const struct cli *cli, const char *name, int64_t least, int64_t most,
 		      int64_t *ret_number, struct err *e);
 /* Makes hub and client for the cluster, as the user of cluster.ini, unless they exist. On failure
@@ -49,8 +50,8 @@ void cli_catch_interrupt(void);
 void cli_catch_end(void);
 /* Whether SIGINT has arrived. Long-running commands check it and end with 130. */
 bool cli_interrupted(void);
-/* Call it before cleaning up after ^C: functions that wait do so again. The next ^C ends the
- * program. */
+/* Call it before cleaning up after ^C, so that blocking functions wait again instead of returning
+ * at once. The next ^C ends the program. */
 void cli_go_on(void);
 /* Sleeps, at most until SIGINT. */
 void cli_sleep_ms(uint64_t ms);

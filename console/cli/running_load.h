@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Returns a descriptor for running_load_end; -1: the file cannot be written, or another test has
- * it, which is no reason not to go on. */
+/* Returns a descriptor for running_load_end. -1: the file cannot be written, or another test has
+ * locked it; the caller can run its test anyway. */
 int running_load_begin(const char *address);
 void running_load_end(int fd);
 

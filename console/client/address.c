@@ -81,7 +81,7 @@ static const char *skip_jdbc(const char *text)
 	return strncasecmp(text, "jdbc:", 5) == 0 ? text + 5 : text;
 }
 
-/* NULL: there is no scheme. In "host/a://b" it belongs to something else. */
+/* Returns the "://" after the scheme; NULL: there is no scheme, as in "host/a://b". */
 static const char *scheme_end(const char *text)
 {
 	const char *end = text + strcspn(text, ":/?@=");
@@ -411,7 +411,8 @@ int address_rejected(const char *text, const char *message, struct err *e)
 	size_t n = 0;
 
 	address_redact(text, shown, sizeof shown);
-	/* With a quote in the address, the message's own quotes cannot be told from it. */
+	/* If the address contains a quote, the quoted parts of the message cannot be delimited
+	 * reliably. */
 	bool ambiguous = strchr(text, '"') || strstr(text, "%22");
 	for (const char *c = message; *c && *c != '\n' && n < sizeof said;) {
 		bool quoted = *c == '"';

@@ -28,7 +28,7 @@ enum maria_type {
 struct maria_bind {
 	unsigned long *length;
 	char *is_null;
-	void *buffer; /* of strings in an array: array of pointers */
+	void *buffer; /* for an array of strings, an array of pointers */
 	char *error;
 	char *indicator; /* in an array: 1 for a null */
 	void (*private_functions[3])(void);
@@ -49,7 +49,7 @@ struct maria_field {
 	int type;
 };
 
-/* The beginning of a connection. */
+/* The first fields of the library's connection struct. */
 struct maria_connection {
 	void *private_pointers[4];
 	unsigned char *packet; /* after read_packet */
@@ -77,10 +77,12 @@ enum maria_option {
 };
 
 enum {
-	MARIA_FOUND_ROWS = 2, /* of connect: an UPDATE counts rows that had the values already */
+	/* Flag for connect: an UPDATE also counts matched rows that it did not change. */
+	MARIA_FOUND_ROWS = 2,
 	MARIA_MULTI_STATEMENTS = 0, /* of server_option */
 	MARIA_BINARY_CHARSET = 63,
-	MARIA_TLS_LIBRARY = 22, /* of info: its name and version */
+	/* Key for info(): the TLS library's name and version. */
+	MARIA_TLS_LIBRARY = 22,
 	MARIA_TLS_ERROR = 2026,
 	MARIA_PROTOCOL_TCP = 1,
 	MARIA_PROTOCOL_SOCKET = 2,
@@ -92,7 +94,7 @@ enum {
 /* Called after each read and write on any connection. */
 typedef void maria_packet(int written, void *connection, const unsigned char *bytes, size_t n);
 
-/* name of the member, of the function, its type */
+/* X(struct member, the library's function, function type) */
 #define MARIA_FUNCTIONS(X)                                                                         \
 	X(library_init, mysql_server_init, int, (int, char **, char **))                           \
 	X(init, mysql_init, void *, (void *))                                                      \

@@ -19,14 +19,14 @@
 struct backend {
 	struct endpoint endpoint;
 	uint32_t node;
-	bool legacy;   /* of watch_node */
-	bool loopback; /* the node sees it come from its own machine */
+	bool legacy;   /* the node runs release 0.3.0 or older */
+	bool loopback; /* the node sees a connection from its own machine */
 	struct buf in; /* legacy: packets of the login, beginning with the greeting */
 	struct splitter splitter;
 	bool released; /* messages up to the next RELAY_READY concern an earlier session */
 
 	struct backend *next; /* among the node's spare connections */
-	uint64_t spare_ms;    /* since when */
+	uint64_t spare_ms;    /* when it became a spare connection */
 };
 
 /* Returns a connection that is ready for a session; a legacy one, for the client's login.

@@ -142,7 +142,7 @@ void proxy_client_describe_tls(const struct proxy_client *c, const struct whole_
 		return;
 	m->flags |= RELAY_ENCRYPTED;
 	m->connection = c->cipher;
-	if (p->number != 0) /* it is no command */
+	if (p->number != 0) /* a packet of the login, not a command */
 		m->text = slice_of(c->certificate->print, sizeof c->certificate->print);
 }
 

@@ -8,12 +8,12 @@
 #include "common/proto/relay.h"
 
 #define DECODE_HEADER_BYTES 4
-#define DECODE_NUMBER_AT 3 /* in the header */
+#define DECODE_NUMBER_AT 3 /* offset of the sequence number in a frame's header */
 
 struct whole_packet {
 	struct slice frames;  /* as received, with their headers */
 	struct slice payload; /* of the first frame */
-	uint8_t number;	      /* of the last frame that was seen */
+	uint8_t number;	      /* sequence number of the last frame seen */
 };
 /* 1: `in` begins with a whole packet; 0: not yet. ERR_LIMIT as soon as a header shows that its
  * payload is too large; `number` is set then too. */
@@ -21,10 +21,10 @@ int decode_packet(struct slice in, size_t payload_max, struct whole_packet *ret_
 
 struct greeting {
 	uint8_t salt[PACKET_SALT_BYTES];
-	size_t capabilities_at; /* of their lower 16 bits, in the payload */
+	size_t capabilities_at; /* offset in the payload of the lower 16 capability bits */
 };
 bool decode_greeting(struct slice payload, struct greeting *ret_greeting);
-/* Clears the bits for TLS and compression in two such bytes. */
+/* Clears the bits for TLS and compression in the two bytes at a greeting's capabilities_at. */
 void decode_withhold_capabilities(uint8_t *capabilities);
 /* The number of an error packet; 0: it is none. */
 unsigned decode_error(struct slice payload, struct slice *ret_text);
@@ -35,7 +35,7 @@ struct splitter {
 	uint8_t head_n;
 	bool in_frame, in_message;
 	bool continued; /* the packet has another frame */
-	uint32_t left;	/* bytes of this one */
+	uint32_t left;	/* bytes left in the current frame */
 	struct buf message;
 };
 void splitter_init(struct splitter *s);

@@ -17,8 +17,8 @@
 
 struct endpoint {
 	int fd, epoll;
-	bool watched;		     /* by that epoll set */
-	struct proxy_session *owner; /* for which its events are; NULL: nobody */
+	bool watched;		     /* `fd` has been added to `epoll` */
+	struct proxy_session *owner; /* the session that gets its events; may be NULL */
 	bool readable;		     /* there may be input */
 	bool hung_up;		     /* the input ends after what has arrived */
 	bool failed;		     /* output is discarded */

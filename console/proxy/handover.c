@@ -30,7 +30,7 @@ struct handover_result {
 
 static int report_fd = -1;
 
-/* A receiver that has gone needs no result. */
+/* Errors are ignored: if the receiver has gone, nobody needs the result. */
 static void send_result(int fd, struct successor s, const char *text)
 {
 	struct handover_result r = {.pid = s.pid};

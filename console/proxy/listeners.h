@@ -12,16 +12,19 @@
 
 #include <sys/stat.h>
 
-#define LISTENERS_PREFIX "DROVER_HANDOVER_" /* of all variables that a successor is given */
+/* Prefix of all environment variables that are passed to a successor. */
+#define LISTENERS_PREFIX "DROVER_HANDOVER_"
 
 enum listener_kind { LISTENER_TCP, LISTENER_UNIX, LISTENER_METRICS, LISTENERS_N };
 
 struct listeners {
-	int fds[LISTENERS_N]; /* -1: off; those who accept on them close them */
+	/* -1: disabled. The code that accepts connections on a socket also closes it. */
+	int fds[LISTENERS_N];
 	/* For a successor's environment: "NAME=FD ADDRESS". Later releases must read that. */
 	char variables[LISTENERS_N][CONF_TEXT_MAX + 64];
-	const char *path;     /* of the Unix socket */
-	const char *old_path; /* of the predecessor's, if that is no longer used; or NULL */
+	const char *path; /* of the Unix socket */
+	/* The predecessor's Unix socket, if that path is no longer used; or NULL. */
+	const char *old_path;
 	struct stat file;
 	bool owns_file;
 };

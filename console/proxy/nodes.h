@@ -17,10 +17,11 @@
 
 struct proxy_node {
 	struct watch_node seen;
-	uint64_t avoided_until_ms; /* a connection to it has failed */
+	uint64_t avoided_until_ms; /* set after a connection to the node has failed */
 	uint64_t refusing_ms;	   /* since when dials have ended with ERR_REFUSED; or 0 */
 	unsigned dials_n, spare_n;
-	unsigned wanted_n; /* connections that were lacking since nodes_update() */
+	/* Requests that found no spare connection since the last nodes_update(). */
+	unsigned wanted_n;
 	struct backend *spare;
 };
 
@@ -33,9 +34,10 @@ struct proxy_nodes {
 	uint64_t now_ms;
 
 	struct watch_view view;
-	struct proxy_node of[CONF_NODES_MAX]; /* as in the view */
+	struct proxy_node of[CONF_NODES_MAX]; /* in the order of `view` */
 	uint64_t ready_ms;		      /* when any node last knew all leaders */
-	char problem[ERR_TEXT_MAX];	      /* the latest, for clients that get no node */
+	/* The latest problem, which is reported to clients that get no node. */
+	char problem[ERR_TEXT_MAX];
 	struct dial *_Atomic dialed;
 };
 

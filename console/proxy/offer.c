@@ -10,7 +10,9 @@
 #include <sys/stat.h>
 
 #define RETRY_MS 1000
-#define FAILURES_TOLD 3 /* before a warning: key and certificate change one by one */
+/* Failed reloads before a warning. A few are normal, because the key and the certificate are not
+ * replaced at the same moment. */
+#define FAILURES_TOLD 3
 
 struct offer {
 	const struct conf_proxy *settings;

@@ -28,7 +28,7 @@ void offer_refresh(struct offer *o);
 struct tls_server *offer_take(struct offer *o, enum offer_peer peer, bool needed);
 /* When the certificate from the settings expires; 0: there is none. */
 uint64_t offer_until_s(struct offer *o);
-/* Must such a client use TLS? */
+/* Whether a client of this kind is required to use TLS. */
 bool offer_is_binding(const struct offer *o, enum offer_peer peer);
 
 #endif

@@ -10,10 +10,12 @@
 
 #define LEGACY_SLOWDOWN 4
 #define REQUEST_MS 10000
-/* The gap between these keeps a busy node from changing its state back and forth. */
+/* A node becomes WATCH_BEHIND at a lag of BEHIND_MS and recovers below CAUGHT_UP_MS. The gap keeps
+ * a busy node from changing its state back and forth. */
 #define BEHIND_MS 2000
 #define CAUGHT_UP_MS 200
-/* A node that was away does not know the age of the entries that it has missed. */
+/* A node that was away does not know the age of the entries that it has missed, so its lag in
+ * entries must also fall to this before it counts as ready. */
 #define CAUGHT_UP_ENTRIES 1000
 
 /* The hub's threads write a field before they set its flag. */

@@ -12,10 +12,10 @@
 
 struct poller_result {
 	enum watch_state state;
-	struct err why; /* of the state, if there is more to say */
-	bool responds;	/* otherwise the rest is out of date, or zero */
+	struct err why; /* the reason for `state`, if there are details */
+	bool responds;	/* if false, the fields below are out of date or zero */
 	bool legacy;
-	char mysql[CONF_ADDRESS_MAX]; /* numeric */
+	char mysql[CONF_ADDRESS_MAX]; /* the MySQL address, with a numeric host */
 	struct health_response health;
 };
 

@@ -31,7 +31,8 @@ static int greet(const char *name, const struct sockaddr *a, socklen_t size, uin
 			     "%s sends no MySQL greeting; check that the proxy's host reaches the "
 			     "nodes' rpc and mysql addresses",
 			     name);
-	else if (payload.p[g.capabilities_at] & CAN_COMPRESS) /* a proxy never offers that */
+	/* A proxy never offers compression. */
+	else if (payload.p[g.capabilities_at] & CAN_COMPRESS)
 		rc = err_set(e, ERR_UNREACHABLE, "%s is a database server, not a proxy", name);
 	if (fd >= 0)
 		close(fd);

@@ -34,7 +34,8 @@
 /* What all sessions share. */
 struct replays {
 	bool on;
-	uint64_t seed; /* of the digests, so that nobody can prepare rows that collide */
+	/* Seeds the response digests, so that nobody can craft rows that collide. */
+	uint64_t seed;
 	size_t log_bytes;
 	unsigned awaited_n; /* replays that are running, or are to begin */
 	struct proxy_counters *counters;
@@ -51,17 +52,19 @@ struct proxy_replay {
 	struct replays *all;
 	struct state_items *items; /* the session's */
 	struct buf log, changes;
-	size_t counted_bytes; /* in all->log_bytes */
+	size_t counted_bytes; /* this session's share of all->log_bytes */
 	uint64_t result_bytes;
-	XXH3_state_t *parts; /* of a response that is not held as a whole; else NULL */
+	/* Running hash of a response that is not buffered as a whole; else NULL. */
+	XXH3_state_t *parts;
 
 	enum replay_failure obstacle; /* why the transaction cannot be replayed */
-	bool failed;		      /* it has been lost, and counted */
-	bool awaited;		      /* in all->awaited_n */
+	bool failed;		      /* the transaction is lost, and that was counted */
+	bool awaited;		      /* counted in all->awaited_n */
 	enum replay_phase phase;
 	unsigned tries;
-	size_t next;	      /* in the log */
-	XXH128_hash_t wanted; /* of the running command's response */
+	size_t next; /* offset in `log` of the next command */
+	/* Expected digest of the response to the command being replayed. */
+	XXH128_hash_t wanted;
 };
 
 void replay_init(struct proxy_replay *r, struct replays *all, struct state_items *items);

@@ -18,7 +18,7 @@
 struct shared_positions {
 	int fd;
 	struct position_table *table;
-	uint64_t changes; /* of the table, as far as this process knows them */
+	uint64_t changes; /* the table's change counter, as this process last saw it */
 };
 
 /* take_fd: that of a predecessor, or -1 for a new table. It lasts until the process ends. */

@@ -18,7 +18,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#define REMOVED_MS 5000	  /* for which sessions can still leave a removed member in good order */
+/* How long sessions have to move cleanly off a member that was removed. */
+#define REMOVED_MS 5000
 #define QUICK_REFUSALS 20 /* a node that starts, or a new key, may be refused for a moment */
 #define REFUSED_PAUSE_MS 1000
 #define SAVE_RETRY_MS 10000
@@ -55,7 +56,9 @@ struct proxy_watch {
 	pthread_cond_t changed;
 	struct watched_peer *peers; /* by rising id */
 	struct health_members members;
-	bool confirmed; /* by a node; until then, the nodes and keys of cluster.ini count too */
+	/* A node has confirmed `members`. Until then, the nodes and keys of cluster.ini count
+	 * too. */
+	bool confirmed;
 	bool unsaved, urgent, stopped;
 	struct watch_view view;
 };

@@ -129,7 +129,8 @@ static int check_table(sqlite3 *db, const struct layout_table *t, struct err *e)
 	layout_select(t, &sql);
 	int rc = db_prepare(db, buf_str(&sql), &stmt, e);
 	while (!rc && (rc = db_step(stmt, e)) == 1) {
-		size_t bytes = sql.len; /* the INSERT is longer */
+		/* A lower bound: the INSERT is longer than this SELECT. */
+		size_t bytes = sql.len;
 		for (int i = 0; i < sqlite3_column_count(stmt); i++) {
 			struct value v = db_column(stmt, i);
 			bytes += v.type >= VALUE_TEXT ? v.s.n : 1;

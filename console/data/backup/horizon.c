@@ -2,7 +2,9 @@
 
 #include <stdbool.h>
 
-#define STEP_US 20 /* distinct entries are further apart, unless the times stand still */
+/* Two entries are more than this many microseconds apart, unless timestamps have stalled because
+ * the clock was set back. */
+#define STEP_US 20
 
 /* Whether the time is one microsecond after that of the previous transaction. Entries of other
  * namespaces between them, which are not passed to this module, may have used up some

@@ -54,7 +54,8 @@ static int load(sqlite3 *db, int fd, int64_t size_bytes, struct err *e)
 		sqlite3_free(image);
 		return err_set(e, ERR_IO, "cannot load the users and settings");
 	}
-	/* The format versions: a database in memory cannot be in WAL mode. */
+	/* Sets the header's file format versions to 1 (rollback journal), because a database in
+	 * memory cannot be in WAL mode. */
 	image[18] = image[19] = 1;
 	int rc = sqlite3_deserialize(db, "main", image, size_bytes, size_bytes,
 				     SQLITE_DESERIALIZE_FREEONCLOSE);

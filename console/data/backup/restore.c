@@ -86,7 +86,8 @@ static int mark_unfinished(const struct restore *r, struct err *e)
 	return run_both(r->o, "DROP VIEW IF EXISTS " RESTORE_UNFINISHED, sql, e);
 }
 
-/* In all versions, the first merge creates the table of conflicts. */
+/* In all versions the first merge creates MERGE_CONFLICTS, so that table shows that writes were
+ * merged even if MERGE_POSITIONS is missing. */
 bool restore_lacks_positions(sqlite3 *db)
 {
 	int64_t lacks = 1;

@@ -16,15 +16,20 @@
 
 struct restore_options {
 	struct client *client;
-	const char *namespace;		/* exists, is empty, and has no other writers */
-	struct files_counters replaced; /* of the file system that was there */
-	struct contents *contents;	/* NULL unless it is a file system */
-	bool unchecked;			/* CHECK constraints take effect only after the rows */
-	bool indexes_first;	 /* before the rows, which is slower but needs no long statement */
+	const char *namespace; /* exists, is empty, and has no other writers */
+	/* Counters of the file system that the restore replaces. */
+	struct files_counters replaced;
+	struct contents *contents; /* NULL unless it is a file system */
+	bool unchecked;		   /* CHECK constraints take effect only after the rows */
+	/* Create indexes before inserting rows: slower, but needs no long statement. */
+	bool indexes_first;
 	const char *backup_time; /* for RESTORE_UNFINISHED; may be empty */
-	uint64_t merged_us; /* the time of the data, if replicas may have queues for it; else 0 */
+	/* Timestamp of the restored data, if replicas may have queued offline writes for it; else
+	 * 0. */
+	uint64_t merged_us;
 	bool lacks_positions;
-	bool has_access; /* it was installed with that option, and may be read-only */
+	/* The namespace was installed with the option ACCESS, so it may be read-only. */
+	bool has_access;
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);

@@ -16,8 +16,10 @@ struct destination {
 	const struct migration *m;
 	const char *name;
 	struct remote remote;
-	struct applied_position stored;	 /* in its bookmark */
-	struct applied_position applied; /* the same, or later by transactions of other databases */
+	/* The position that is stored in the database's bookmark. */
+	struct applied_position stored;
+	/* Equal to `stored`, or later if only transactions of other databases followed. */
+	struct applied_position applied;
 	uint64_t stored_ms;
 	bool lax, checks_foreign_keys; /* of the session */
 };
@@ -31,7 +33,8 @@ int destination_store(struct destination *d, struct err *e);
 struct row_queue {
 	struct queued_change *all;
 	size_t n;
-	size_t ended_n; /* these belong to transactions that have ended */
+	/* The first ended_n changes belong to transactions that have ended. */
+	size_t ended_n;
 	struct buf text;
 };
 

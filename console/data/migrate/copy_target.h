@@ -21,15 +21,18 @@
 
 struct copy_batch {
 	struct buf sql;
-	struct buf first_key; /* a condition; empty: the batch cannot use a lane */
+	/* SQL condition that finds the first row; empty: the batch cannot use a lane. */
+	struct buf first_key;
 	uint64_t rows;
 	bool lax;
-	bool uncertain; /* a lane has failed, but may have stored it */
+	/* A lane failed while sending the batch, which may have committed anyway. */
+	bool uncertain;
 };
 
 struct copy_lane {
 	struct remote remote;
-	struct copy_batch batch; /* awaits its response, unless it has no rows */
+	/* The batch in flight; it has no rows if the lane is idle. */
+	struct copy_batch batch;
 };
 
 struct copy_target {
@@ -44,7 +47,8 @@ struct copy_target {
 	char fence[REMOTE_NAME_SIZE];
 	uint64_t counters[MIGRATION_DATABASES_MAX];
 	const struct relation *table;
-	struct copy_batch filling[2]; /* by `lax` */
+	/* The batches being filled; the index is their `lax`. */
+	struct copy_batch filling[2];
 	struct copy_lane lanes[COPY_LANES];
 	size_t next_lane;
 };

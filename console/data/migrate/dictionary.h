@@ -12,8 +12,8 @@
 #include "console/data/migrate/migration.h"
 
 #define DICTIONARY_GUARD "@drover_applies"
-/* While events are guarded, this table has an empty name, and the names of the events that were
- * disabled as a replica's anyway. */
+/* While events are guarded, this table lists the events that would have the status "disabled on
+ * replica" even without the guard. It also has one row with an empty name. */
 #define DICTIONARY_EVENTS_TABLE MIGRATION_TABLE "_events"
 
 enum stored_kind {

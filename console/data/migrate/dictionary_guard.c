@@ -199,7 +199,8 @@ static int put_replacement(const struct side *side, const struct stored_object *
 	return rc;
 }
 
-/* A new trigger is its table's last, so those that follow a changed one are replaced too. */
+/* A recreated trigger fires last among its table's triggers. To keep their order, all triggers
+ * after a changed one are recreated too. */
 static int switch_triggers(struct remote *r, const char *database,
 			   const struct stored_objects *objects, bool guarded, struct err *e)
 {
@@ -215,7 +216,8 @@ static int switch_triggers(struct remote *r, const char *database,
 			changed_table = o->table;
 		if (strcmp(o->table, changed_table) != 0)
 			continue;
-		if (script.len == 0) /* an interrupted run may have left another one */
+		/* An interrupted run may have left the database with another collation. */
+		if (script.len == 0)
 			put_database_collation(collation, &script);
 		rc = put_replacement(r->side, o, guarded, collation, &script, e);
 	}

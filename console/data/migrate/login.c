@@ -71,7 +71,8 @@ static int enter(const struct login_attempt *t, const json_t *login, struct err 
 	if (!a.fingerprint[0])
 		return err_set(e, ERR_BUSY, "the node is starting");
 	rc = mysql_link_connect(t->link, &a, t->timeout_ms, e);
-	if (rc == ERR_AUTH) /* it has restarted, and forgotten the password */
+	/* The node has restarted and forgotten the one-time password. */
+	if (rc == ERR_AUTH)
 		return e->code = ERR_UNREACHABLE;
 	if (rc)
 		return rc;
@@ -79,7 +80,8 @@ static int enter(const struct login_attempt *t, const json_t *login, struct err 
 	if (rc == 0)
 		return 0;
 	mysql_link_close(t->link);
-	return e->code = ERR_UNREACHABLE; /* RPC_LOGIN has checked all that is permanent */
+	/* Worth retrying: RPC_LOGIN has already ruled out the permanent causes of failure. */
+	return e->code = ERR_UNREACHABLE;
 }
 
 static int try_node(const struct login_attempt *t, uint32_t node, bool prefers_leader,

@@ -41,12 +41,14 @@ struct migration {
 	const char *databases[MIGRATION_DATABASES_MAX];
 	size_t databases_n;
 	bool follows, copies_users, copies_settings;
-	struct position
-		skipped; /* before a schema change that the operator has made; or all zero */
-	char token[MIGRATION_TOKEN_SIZE]; /* under which this process may write: claim.h */
+	struct position skipped; /* position of a schema change to skip, made by the operator; or
+				    all zero */
+	/* This process's token, with which it claims the right to write (claim.h). */
+	char token[MIGRATION_TOKEN_SIZE];
 	struct progress *progress;
-	/* Unless it is NULL, a server's snapshot runs `lock_sql` there, at a moment when that locks
-	 * the tables without transactions in their state at the snapshot's position. */
+	/* If `locker` is not NULL, taking a server's snapshot also runs `lock_sql` on that
+	 * connection, timed so that non-transactional tables are locked in their state at the
+	 * snapshot's position. */
 	struct remote *locker;
 	const char *lock_sql;
 };

@@ -120,7 +120,8 @@ static int connect_source(struct move *v, struct err *e)
 	v->clock_ahead_us = (int64_t)(now_us - clock_wall_us());
 	for (size_t i = 0; i < v->m.databases_n; i++) {
 		int rc = bookmark_read(&v->source, v->m.databases[i], &v->opposite[i], e);
-		if (rc && rc != ERR_AUTH) /* the preflight check explains that one */
+		/* The preflight check reports missing privileges, with advice. */
+		if (rc && rc != ERR_AUTH)
 			return rc;
 	}
 	return 0;
@@ -242,7 +243,8 @@ static int persist(struct move *v, struct err *e)
 	uint64_t outage_ms = 0;
 	unsigned outages = 0, outdated = 0;
 
-	/* Every copy ends with ERR_OUTDATED, so the first one needs no pause. */
+	/* A finished copy also ends its attempt with ERR_OUTDATED, so the first ERR_OUTDATED is
+	 * retried without a pause. */
 	for (;; cli_sleep_ms(e->code == ERR_OUTDATED && !outdated++ ? 0 : MOVE_RETRY_MS)) {
 		uint64_t start_ms = clock_mono_ms();
 		int rc = attempt(v, e);

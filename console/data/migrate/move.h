@@ -22,7 +22,8 @@ struct move_options {
 
 enum move_failure {
 	MOVE_FAILED,
-	MOVE_DIFFERS, /* or the source was written to too late */
+	/* The sides differ, or the source was written to after it should have stopped. */
+	MOVE_DIFFERS,
 	MOVE_INTERRUPTED,
 };
 

@@ -9,7 +9,8 @@
 #include "console/data/migrate/changes.h"
 
 #define MOVE_RETRY_MS 300
-#define MOVE_OUTAGE_MS 60000 /* after which a run without --follow gives up */
+/* A run without --follow gives up after an outage of this length. */
+#define MOVE_OUTAGE_MS 60000
 
 struct move {
 	struct migration m;
@@ -19,12 +20,13 @@ struct move {
 	struct remote source, target;
 	char source_identity[MIGRATION_IDENTITY_SIZE], target_identity[MIGRATION_IDENTITY_SIZE];
 	struct bookmark bookmarks[MIGRATION_DATABASES_MAX];
-	/* The source's own, from a migration in the opposite direction. */
+	/* Bookmarks stored in the source, by a migration in the opposite direction. */
 	struct bookmark opposite[MIGRATION_DATABASES_MAX];
 	bool owns;
 	struct log_applier *applier;
 	struct apply_status status;
-	int64_t clock_ahead_us; /* the source's, against ours */
+	/* How far the source's clock is ahead of this machine's. */
+	int64_t clock_ahead_us;
 	uint64_t report_ms, retain_ms;
 
 	/* These last for the run. */

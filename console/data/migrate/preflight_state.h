@@ -13,22 +13,24 @@ struct preflight {
 	const struct migration *m;
 	enum preflight_scope scope;
 	json_t *report;
-	char subject[3 * REMOTE_NAME_SIZE]; /* of the next findings */
+	/* The subject of the findings that are added next. */
+	char subject[3 * REMOTE_NAME_SIZE];
 	struct remote server, cluster, *source, *target;
 
 	struct remote_rows variables; /* the server's global ones */
 	struct rights rights;	      /* of the server's user */
 	struct buf account;	      /* that user, in SQL */
-	/* Of the source's databases; "": it cannot be checked further. */
+	/* The collation of each source database; "": that database cannot be checked further. */
 	char collations[MIGRATION_DATABASES_MAX][DICTIONARY_COLLATION_SIZE];
 	bool compat;   /* the cluster has mysql_compat */
-	bool defaults; /* and mysql_defaults */
+	bool defaults; /* the cluster has mysql_defaults */
 
 	uint64_t tables, rows, bytes;
 	uint64_t scanned_ms; /* spent in the search for large rows */
 
 	struct remote trial; /* a temporary node on this machine */
-	json_t *rejected;    /* by it: the keys are names of objects */
+	/* The keys are the names of the objects that `trial` has rejected. */
+	json_t *rejected;
 };
 
 void preflight_about(struct preflight *p, const char *format, ...)
@@ -43,7 +45,8 @@ int preflight_interrupted(struct err *e);
 /* As dictionary_read() from the source, but a rejection becomes a finding. */
 int preflight_read_objects(struct preflight *p, const char *database,
 			   struct stored_objects *ret_objects, struct err *e);
-/* Makes it the subject. false: its definition is hidden, which is a finding. */
+/* Makes `o` the subject of the next findings. If its definition is hidden from the user, adds a
+ * finding and returns false. */
 bool preflight_about_object(struct preflight *p, const char *database,
 			    const struct stored_object *o);
 /* Prepares a statement with the settings of an object, or with NULL those of a new session. */

@@ -102,7 +102,8 @@ int remote_failed(const struct remote *r, struct err *e)
 		e->code = ERR_NO_QUORUM;
 	else if (number == DEFINITION_CHANGED)
 		e->code = ERR_CONFLICT;
-	else if (e->code == ERR_INVALID) /* which would be a usage error */
+	/* ERR_INVALID would be reported as a usage error. */
+	else if (e->code == ERR_INVALID)
 		e->code = ERR_REFUSED;
 	return err_wrap(e, "%s", r->side->name);
 }

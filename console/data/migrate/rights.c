@@ -19,8 +19,11 @@ struct line {
 
 /* A server applies only the most specific of the database names in a grantee's grants. */
 struct matches {
-	unsigned rank; /* 0: none; 1: patterns; 2: its name, with _ unescaped; 3: only its name */
-	uint32_t all, any; /* the privileges that all, and any, of that rank have */
+	/* How specifically the best grant names the database. 0: no match; 1: by a pattern; 2: by
+	 * its name with an unescaped wildcard such as _; 3: by its exact name. */
+	unsigned rank;
+	/* The intersection and the union of the privileges in the grants of that rank. */
+	uint32_t all, any;
 	uint32_t revoked;
 };
 
@@ -144,7 +147,8 @@ static bool parse_line(struct rights_reader *r, struct slice sql, struct line *g
 	return true;
 }
 
-/* As in struct matches. SQLite's LIKE would ignore case, so the pattern becomes a GLOB. */
+/* Returns the rank, as in struct matches. SQLite's LIKE would ignore case, so the pattern becomes a
+ * GLOB. */
 static unsigned rank_pattern(const char *pattern, const char *database)
 {
 	char name[2 * REMOTE_NAME_SIZE], glob[3 * sizeof name], *n = name, *g = glob;

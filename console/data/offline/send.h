@@ -15,9 +15,11 @@
 struct queue_sending {
 	const struct queue_contents *contents;
 	const char *node_name, *namespace;
-	int64_t ahead_us; /* of the replica's clock */
+	int64_t ahead_us; /* how far the replica's clock is ahead */
 	bool is_live;
-	bool trusts_namespace; /* otherwise only a restored one may take the queue */
+	/* If false, the queue may be merged only into a namespace that was restored from a
+	 * backup. */
+	bool trusts_namespace;
 	uint64_t ns;
 	/* Transactions so far, also after a failure. */
 	uint64_t applied, listed, merged_before;

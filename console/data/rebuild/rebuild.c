@@ -84,7 +84,8 @@ static void identify(const struct databases *d, char ret_id[ID_SIZE])
 {
 	uint64_t hash = 0;
 
-	/* Not by the digests: each download of the same data has another time in its stamp. */
+	/* The files' digests are not used, because each download of the same data has a different
+	 * time in its stamp. */
 	for (size_t i = 0; i < d->n; i++) {
 		const struct rebuild_database *f = &d->at[i];
 		const uint64_t numbers[] = {f->stamp.incarnation, f->stamp.seq, f->rows, f->bytes};

@@ -20,7 +20,7 @@ struct rebuild {
 	bool scratch; /* the files are verified already, and may be moved */
 	/* Set by rebuild_look: */
 	bool is_new;  /* no node has run yet */
-	bool resumes; /* some have, after a restore that did not finish */
+	bool resumes; /* some nodes have run, after a restore that did not finish */
 	struct databases installed;
 };
 

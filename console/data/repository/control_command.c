@@ -155,7 +155,7 @@ static int wait_shipped(struct control_session *c, bool base, uint64_t patience_
 static const struct {
 	const char *key, *title;
 	enum { TEXT, TIME, DURATION, INTERVAL, COUNT, WARNING, VOTERS } kind;
-	bool bad; /* unless it is empty or 0 */
+	bool bad; /* a value other than empty or 0 indicates a problem */
 } rows[] = {
 	{"url", "repository", TEXT, false},
 	{"node", "shipped by", TEXT, false},
@@ -185,7 +185,7 @@ static bool is_set(const json_t *status, const char *key)
 	return json_field_int(status, key) || json_field_text(status, key)[0];
 }
 
-/* Is it off, although nobody has said that the cluster needs none? */
+/* Whether continuous backup is off, although nobody has declared that permanent. */
 static bool is_missed(const struct control_session *c)
 {
 	return is_set(c->status, "off") &&

@@ -84,7 +84,7 @@ int undo_probe(struct undo *u, uint64_t *ret_seq, struct err *e)
 	for (int tries = 0; rc == ERR_CONFLICT && tries < 2 && !cli_interrupted(); tries++)
 		rc = send_step(u, SQL_STEP_FIRST, slice_str(""), &answer, e);
 	*ret_seq = answer.index;
-	if (rc == ERR_CONFLICT) /* it has reached no leader */
+	if (rc == ERR_CONFLICT) /* the request has reached no leader */
 		rc = e->code = ERR_TIMEOUT;
 	else
 		roll_back(u);

@@ -72,7 +72,8 @@ static void tell_tables(const struct digest_group *g, const char *namespace)
 	json_decref(tables);
 }
 
-/* Explains a difference that is only in generated columns. false: there is another. */
+/* Explains a difference that is only in generated columns. Returns false for any other
+ * difference. */
 static bool tell_generated(const struct digest_group *g, const char *namespace)
 {
 	json_t *tables = digest_generated_differing(g, namespace), *own = NULL;

@@ -277,7 +277,8 @@ static int print_range(struct wal_dump *run, uint64_t *next, uint64_t n, struct 
 
 static int print_position(struct wal_dump *run, const char *op, uint64_t seq, struct err *e)
 {
-	/* These lines promise whole entries. */
+	/* "start" and "position" lines vouch for whole entries, so they exclude an entry that is
+	 * printed only in part. */
 	if (strcmp(op, "start") == 0)
 		seq += run->from.tx > 1;
 	else

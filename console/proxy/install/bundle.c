@@ -202,7 +202,8 @@ static void describe(struct cluster_conf *own, const struct cluster_conf *c,
 	memcpy(self->host.name, p->host.name, sizeof self->host.name);
 	if (p->host.control != CONF_CONTROL_CONTAINER)
 		return;
-	self->insecure = true; /* the network is the cluster's own */
+	/* The container listens on the cluster's own network. */
+	self->insecure = true;
 	snprintf(self->listen, sizeof self->listen, "0.0.0.0:%u", conf_address_port(p->host.peer));
 	if (conf_address_is_on(p->metrics))
 		snprintf(self->metrics, sizeof self->metrics, "0.0.0.0:%d", CONTAINER_METRICS_PORT);

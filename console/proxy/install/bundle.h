@@ -31,7 +31,8 @@ struct bundle_path bundle_path(const struct cluster_conf *c, const struct conf_p
 int bundle_is_registered(struct cli *cli, const struct conf_proxy *p, bool *ret_is, struct err *e);
 /* Registers a new key, which revokes the old one, and certifies it. Can be repeated. */
 int bundle_new_key(struct cli *cli, const struct conf_proxy *p, struct err *e);
-/* Signs a certificate and its renewals. Below CERT_S, existing renewals are kept. */
+/* Signs a certificate that is valid for `for_s` seconds, and its renewals. If for_s is less than
+ * CERT_S, the existing renewals are kept instead. */
 int bundle_certify(const struct cluster_conf *c, const struct conf_proxy *p, uint64_t for_s,
 		   struct err *e);
 /* Replaces an old certificate by the renewal that the proxy has taken by now, if it can. */

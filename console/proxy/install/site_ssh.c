@@ -123,7 +123,8 @@ static int install(struct site_job *j, struct err *e)
 {
 	int rc = ssh_make_dir(j->conf, &j->proxy->host, e);
 
-	j->changed = false; /* the files on the host decide */
+	/* The steps below set it again if the files on the host differ. */
+	j->changed = false;
 	if (rc == 0)
 		rc = put_keys(j, e);
 	if (rc == 0)

@@ -5,7 +5,9 @@
 #include "console/data/migrate/binlog/event.h"
 
 #define PAGES_MAX 8000
-#define LINK 0x80000000u /* an entry is this plus the page for the next byte */
+/* For an incomplete character, a page's entry is LINK plus the index of the page in which the next
+ * byte is looked up. */
+#define LINK 0x80000000u
 
 unsigned binlog_charset_width(const char *charset)
 {

@@ -16,16 +16,18 @@ enum { ENDS_STATEMENT = 1, NO_FOREIGN_KEY_CHECKS = 2 }; /* flags of a row event 
 
 struct mapped_table {
 	uint64_t id;
-	int database; /* -1: it is not followed */
+	int database; /* index in the migration; -1: not migrated */
 	char name[REMOTE_NAME_SIZE];
 	struct binlog_table table;
 };
 
 struct binlog_transaction {
 	enum { OUTSIDE, ONE_STATEMENT, UNTIL_COMMIT } extent;
-	bool ends; /* its SOURCE_COMMIT is due */
+	bool ends; /* SOURCE_COMMIT has yet to be returned */
 	bool has_changes, xa;
-	uint64_t skipped; /* the databases that it changed before their positions */
+	/* Bit set: databases whose changes were skipped, because the transaction precedes their
+	 * start positions. */
+	uint64_t skipped;
 	uint64_t xid, time_us;
 };
 
@@ -38,8 +40,10 @@ struct binlog_decoder {
 
 	struct binlog_events events;
 	struct binlog_event event;
-	uint64_t active;   /* the databases whose positions have been passed */
-	uint64_t isolated; /* those that have passed check_isolated() since the last DDL */
+	/* Bit set: databases whose start positions have been reached. */
+	uint64_t active;
+	/* Bit set: databases that have passed check_isolated() since the last DDL. */
+	uint64_t isolated;
 	bool logs_temporary_tables;
 	struct binlog_transaction transaction;
 	struct {
@@ -47,7 +51,8 @@ struct binlog_decoder {
 	} prepared[PREPARED_MAX];
 	size_t prepared_n;
 
-	struct mapped_table *tables, *table; /* of the statement, and of the row event */
+	/* The tables mapped for the current statement, and the table of the current row event. */
+	struct mapped_table *tables, *table;
 	size_t tables_n;
 	unsigned row_flags;
 	struct binlog_rows rows;
@@ -55,7 +60,8 @@ struct binlog_decoder {
 	struct binlog_query query; /* in UTF-8 */
 	struct slice sql;	   /* in `charset` */
 	const char *charset;
-	uint64_t changed; /* the databases whose SOURCE_SCHEMA is due */
+	/* Bit set: databases for which SOURCE_SCHEMA has yet to be returned. */
+	uint64_t changed;
 	struct buf inflated, converted, text, sql_mode;
 };
 

@@ -171,7 +171,8 @@ int binlog_events_next(struct binlog_events *s, struct binlog_event *v, struct e
 		return binlog_malformed("an event", e);
 	if (v->type == BINLOG_HEARTBEAT || v->type == BINLOG_HEARTBEAT_V2)
 		return 0;
-	/* The server changes these two while it sends them. */
+	/* The server modifies FORMAT and START_ENCRYPTION events as it sends them, so their
+	 * checksums are not verified. */
 	if (s->checksums && v->type != BINLOG_FORMAT && v->type != BINLOG_START_ENCRYPTION &&
 	    !remove_checksum(bytes, &v->body))
 		return err_set(e, ERR_REFUSED, "an event has a wrong checksum");

@@ -22,13 +22,16 @@ enum binlog_effect {
 	LOGGED_ACCOUNTS,
 
 	LOGGED_NOTHING,
-	LOGGED_TEMPORARY, /* creates a temporary table there */
+	LOGGED_TEMPORARY, /* creates a temporary table in this database */
 	LOGGED_SCHEMA,
 	LOGGED_WRITE,
-	LOGGED_WRITE_ELSEWHERE, /* which could reach it through a trigger, a view or a function */
+	/* A write to another database, which could reach this one through a trigger, a view or a
+	 * function. */
+	LOGGED_WRITE_ELSEWHERE,
 	LOGGED_DROP_DATABASE,
-	LOGGED_ACROSS,	   /* a schema change that also involves another database */
-	LOGGED_MOVES_ROWS, /* of a partition or a tablespace, which are not logged */
+	LOGGED_ACROSS, /* a schema change that also involves another database */
+	/* Moves the rows of a partition or a tablespace without logging them. */
+	LOGGED_MOVES_ROWS,
 };
 
 /* q->sql is UTF-8. `text` is cleared, and gets a savepoint's name, an XA identifier, or the part of

@@ -17,14 +17,15 @@ struct stream {
 	changes_describe *describe;
 	void *ctx;
 	struct positions reached;
-	struct position start; /* of the decoder's events */
+	struct position start; /* where the decoder's first event is */
 	struct binlog_fetch *fetch;
 	struct binlog_decoder *decoder;
 
 	struct binlog_source source;
 	struct remote server; /* open only while it is needed */
 	struct remote_rows collations;
-	uint16_t collation_rows[COLLATION_IDS]; /* from 1 */
+	/* By collation id: its row in `collations`, counted from 1; 0: unknown. */
+	uint16_t collation_rows[COLLATION_IDS];
 };
 
 static int connect_server(struct stream *s, struct err *e)
