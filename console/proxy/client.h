@@ -26,9 +26,9 @@ enum client_stage {
 struct proxy_client {
 	struct endpoint endpoint;
 	struct buf in;
-	size_t taken;	    /* bytes of `in` */
-	uint8_t number;	    /* of the next packet to the client */
-	uint64_t begun_ms;  /* of an incomplete packet; 0: there is none */
+	size_t taken;	    /* bytes of `in` that have been consumed */
+	uint8_t number;	    /* sequence number of the next packet to the client */
+	uint64_t begun_ms;  /* when an incomplete packet began; 0: there is none */
 	uint64_t active_ms; /* when data last went either way; the owner sets it for output */
 	bool closing;	    /* it gets only what has been queued */
 

@@ -13,7 +13,9 @@
  * certificate reports the new one within this time. */
 #define REFUSAL_MS 1000
 #define SPARE_MS (RELAY_SPARE_MS / 2)
-#define LEGACY_SPARE_MS 2000 /* the node is waiting for a login */
+/* How long a spare connection to a legacy node is kept; short, as the node is waiting for a
+ * login. */
+#define LEGACY_SPARE_MS 2000
 /* How long a node may stay in a bad state while another has a quorum. */
 #define SILENT_MS 500
 #define ELECTION_MS 1000

@@ -12,7 +12,8 @@
 #include <unistd.h>
 
 #define EVENTS_MAX 256
-#define STEPS_MAX 16 /* of a session, before the others have their turn */
+/* Steps that one session may take before the others have their turn. */
+#define STEPS_MAX 16
 #define CHECK_MS 100
 #define CHECK_SOON_MS 20 /* while a client is waiting for a node */
 #define DRAIN_IDLE_MS 5000

@@ -5,8 +5,9 @@
 #define KEEP_BYTES 4096
 #define MOVE_EVERY_MS 1000 /* a client may keep changing between databases */
 #define ABANDONED_MS 500   /* after which the node learns that a command's client has left */
-#define PATIENCE 6	   /* times request_ms */
-#define STREAMING_MS 500   /* a node that has sent data so recently is not given up */
+/* A command that has been sent waits this many times request_ms, unless all nodes are hopeless. */
+#define PATIENCE 6
+#define STREAMING_MS 500 /* a node that has sent data so recently is not given up */
 
 static uint64_t now_of(const struct proxy_session *s)
 {

@@ -76,13 +76,14 @@ struct proxy_session {
 	struct state_items items;
 	struct proxy_replay replay;
 	struct buf journal;
-	size_t journal_sent; /* to this node */
+	size_t journal_sent; /* bytes of the journal sent to the current node */
 	/* Login steps (RELAY_MORE) for the journal: those sent to the client, and those received
 	 * from the current node. */
 	unsigned login_steps, steps_seen;
 	bool abandoned; /* for RELAY_ABANDONED */
 	struct proxy_command command;
-	struct buf held; /* of the response */
+	/* The part of the response that has not been passed to the client yet. */
+	struct buf held;
 };
 
 /* *s must be all zero, but for `id` and `host`. */

@@ -89,10 +89,11 @@ struct copy_rows {
 	size_t tables_n;
 	/* If no table is named: what else the file has. */
 	struct texts virtual_tables; /* they are not compared */
-	struct texts lost_views;     /* and routines, that the namespace lacks */
+	struct texts lost_views;     /* views and routines that the namespace lacks */
 	struct texts live_tables, live_virtual_tables;
 	json_t *file_ids, *live_ids;
-	bool has_ids; /* the two are comparable */
+	/* The permanent ids of the file and of the namespace can be compared. */
+	bool has_ids;
 	struct caller *caller;
 	struct buf body;
 };

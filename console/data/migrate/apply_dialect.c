@@ -15,8 +15,10 @@ struct adapter {
 	char table[REMOTE_NAME_SIZE];
 	struct remote source; /* opened when it is needed */
 	struct buf *out;
-	size_t copied;	  /* of the statement's text */
-	bool zone_varies; /* the source's has daylight saving time, and the target's does not */
+	/* How many bytes of the statement's text have been copied to `out` or left out. */
+	size_t copied;
+	/* The source's time zone has daylight saving time, and the target's does not. */
+	bool zone_varies;
 	uint64_t checks;  /* the last number in a check's name */
 	struct err error; /* the first one */
 };

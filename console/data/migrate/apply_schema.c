@@ -8,11 +8,12 @@
 
 #include <inttypes.h>
 
-#define MARKER MIGRATION_TABLE "_before" /* a table, or the end of a table's comment */
+/* The marker (apply_schema.h): the name of a table, or a suffix of a table's comment. */
+#define MARKER MIGRATION_TABLE "_before"
 #define MARKER_RENAMED MIGRATION_TABLE "_after"
 #define CLUSTER_LOCK_SECONDS "2"
 #define SHOWN_SQL_BYTES 80
-#define NO_OBJECT 1 /* a fingerprint */
+#define NO_OBJECT 1 /* the fingerprint of an object that does not exist */
 
 struct schema_step {
 	struct destination *d;

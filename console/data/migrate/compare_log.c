@@ -9,9 +9,10 @@
 
 #include <sodium.h>
 
-#define CONDITIONS_BYTES_MAX (32u << 20) /* of all tables */
+#define CONDITIONS_BYTES_MAX (32u << 20) /* for the conditions of all tables together */
 #define CONDITIONS_FEW 1000
-#define ROWS_PER_LOOKUP 20 /* that a scan reads in the same time */
+/* A scan reads this many rows in the time of one lookup by key. */
+#define ROWS_PER_LOOKUP 20
 #define SEEN_SLOTS (1u << 20)
 #define SEEN_PROBES 8
 
@@ -27,7 +28,7 @@ struct cascade {
 
 struct log_reading {
 	struct comparison_pair *p;
-	bool ahead; /* of the snapshot */
+	bool ahead; /* reading the changes that follow the snapshot */
 	struct table_pair *last;
 	struct cascade *cascades;
 	size_t cascades_n;

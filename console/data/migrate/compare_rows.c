@@ -19,10 +19,11 @@
 #define BUCKETS_MAX (1u << 18)
 #define BUCKETS_FEW 1024
 #define TALLIES_BYTES_MAX (48u << 20)
-#define JSON_BYTES_MAX (32u << 20) /* of a tree; beyond it, a document is compared as text */
+/* Limit for a parsed JSON document; a larger one is compared as text. */
+#define JSON_BYTES_MAX (32u << 20)
 #define BATCH_CONDITIONS 200
 #define BATCH_BYTES (256u << 10)
-#define NAMED_MAX 20 /* rows of one table */
+#define NAMED_MAX 20 /* differing rows that are listed for each table */
 #define LABEL_SIZE 200
 #define LABEL_VALUE_BYTES 64
 

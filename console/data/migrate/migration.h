@@ -41,8 +41,9 @@ struct migration {
 	const char *databases[MIGRATION_DATABASES_MAX];
 	size_t databases_n;
 	bool follows, copies_users, copies_settings;
-	struct position skipped; /* position of a schema change to skip, made by the operator; or
-				    all zero */
+	/* The position before a schema change that is skipped, because the operator has made it in
+	 * the target; or all zero. */
+	struct position skipped;
 	/* This process's token, with which it claims the right to write (claim.h). */
 	char token[MIGRATION_TOKEN_SIZE];
 	struct progress *progress;

@@ -283,7 +283,7 @@ static int check_defaults(struct preflight *p, struct err *e)
 	compare_default(p, FINDING_WARNING, "time_zone",
 			zone_name(variable(p, "time_zone"), variable(p, "system_time_zone")),
 			zone_name(remote_text(&ours, 0, 2), remote_text(&ours, 0, 3)));
-	/* Only new databases get it. */
+	/* Just a note, because collation_server affects only new databases. */
 	compare_default(p, FINDING_NOTE, "collation_server", variable(p, "collation_server"),
 			remote_text(&ours, 0, 4));
 	if (p->m->copies_settings && is(p, "time_zone", "SYSTEM") &&

@@ -28,7 +28,7 @@ struct stored_program {
 	const struct stored_object *object;
 	const struct ast *tree;
 	struct buf sql; /* the current statement */
-	size_t copied;	/* the end of what it has of object->sql */
+	size_t copied;	/* offset in object->sql up to which `sql` has been built */
 };
 
 bool preflight_is_consequence(struct preflight *p, const char *sql, const struct err *e)

@@ -6,7 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#define WHOLE_DOUBLES 0x1p52 /* from here on, none has a fraction */
+#define WHOLE_DOUBLES 0x1p52 /* doubles of this magnitude or more are integers */
 #define EXACT_DIGITS 15
 
 static const char *const types[] = {

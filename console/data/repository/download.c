@@ -52,7 +52,8 @@ static int finish_directory(const char *dir, const json_t *result, struct err *e
 	if (!rc)
 		rc = meta_save(db, namespaces, path, e);
 	sqlite3_close(db);
-	unlink(json_field_text(result, "meta")); /* it has the key and the credentials */
+	/* This file contains the repository's key and credentials. */
+	unlink(json_field_text(result, "meta"));
 	for (size_t i = 0; i < json_array_size(namespaces) && !rc; i++)
 		rc = finish_namespace(dir, result, json_array_get(namespaces, i), e);
 	return rc;

@@ -11,8 +11,9 @@ struct undo_step {
 	uint32_t slot;
 	bool adds;
 	bool integers; /* it converts one integer type to another */
-	int64_t fits;  /* then all from 1 up to this are known to stay as they are */
-	bool repeats;  /* equal inputs have equal results */
+	/* If `integers`: values from 1 to this are known to be unchanged by the conversion. */
+	int64_t fits;
+	bool repeats; /* equal inputs have equal results */
 	struct buf sql;
 	uint32_t *inputs, inputs_n; /* slots */
 	struct {

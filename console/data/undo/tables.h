@@ -25,7 +25,8 @@ struct undo_column {
 
 struct undo_key {
 	uint32_t *columns, n;
-	uint64_t seed; /* of its hashes; the same on both sides of a foreign key */
+	/* Hash seed; the same on both sides of a foreign key. */
+	uint64_t seed;
 };
 
 struct undo_table {

@@ -47,7 +47,8 @@ static int send_request(struct remote *r, const char *file, uint64_t offset, uns
 {
 	void *request = maria.rpl_init(r->link.connection, MARIA_RPL_VERSION);
 
-	if (!request && !(request = maria.rpl_init(r->link.connection, 1))) /* before 3.3.5 */
+	/* Falls back to version 1 of the API, for libmariadb before 3.3.5. */
+	if (!request && !(request = maria.rpl_init(r->link.connection, 1)))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "this version of libmariadb cannot read a binary log");
 	maria.rpl_set(request, MARIA_RPL_FILE, file, strlen(file));

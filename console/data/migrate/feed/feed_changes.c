@@ -22,7 +22,7 @@
 
 struct group_cursor {
 	uint32_t group;
-	uint64_t databases; /* a bit for each that is in the group */
+	uint64_t databases; /* a bit for each database in the group */
 	uint64_t next;	    /* the entry to read */
 };
 
@@ -45,8 +45,10 @@ struct feed {
 	size_t database;
 	struct record_iter records;
 	bool has_records, continues;
-	uint64_t uncommitted;	     /* the databases whose SOURCE_COMMIT is still to come */
-	bool skips_text, skips_rows; /* they implement a statement that has been delivered */
+	uint64_t uncommitted; /* the databases whose SOURCE_COMMIT is still to come */
+	/* Skip SQL text records and row records, because they only implement a statement that has
+	 * already been delivered. */
+	bool skips_text, skips_rows;
 
 	/* What a change points to: */
 	struct buf origin;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <xxhash.h>
 
-#define LAYOUTS_MAX 256 /* then all are forgotten */
+#define LAYOUTS_MAX 256 /* when the cache is full, it is emptied */
 #define NOWHERE UINT32_MAX
 
 struct field {
@@ -32,7 +32,8 @@ struct row_decoder {
 	/* Of this transaction: */
 	uint64_t withheld; /* the sum of those rows' hashes */
 	struct err misfit; /* why the last one is withheld */
-	bool undecoded;	   /* some rows, so that the sum means nothing */
+	/* Some rows were not decoded, so `withheld` is meaningless. */
+	bool undecoded;
 };
 
 struct row_decoder *row_decoder_new(void)
