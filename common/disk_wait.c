@@ -13,7 +13,7 @@
 struct disk_wait_slot {
 	_Alignas(64) atomic_bool taken;
 	_Atomic uint64_t since_ms; /* from when the operation counts as waiting; 0: there is none */
-	_Atomic uint64_t longest_ms; /* of those that have ended since the last sample */
+	_Atomic uint64_t longest_ms; /* longest wait that has ended since the last sample */
 };
 
 static struct disk_wait_slot slots[DISK_WAIT_THREADS_MAX], unsampled;

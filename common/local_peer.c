@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define FIRST_PERSON 1000 /* as Linux distributions number accounts */
+#define FIRST_PERSON 1000 /* the lowest uid that Linux distributions give to people */
 #define ACCOUNT_BYTES 16384
 #define ENDS_MAX 128
 #define TOLD_MS 60000

@@ -12,7 +12,7 @@
 struct sql_object {
 	bool trigger, creates;
 	struct token name;
-	size_t after; /* the name */
+	size_t after; /* offset just past the name */
 };
 
 /* Is the statement that begins at `at` a CREATE or DROP of an index or trigger, REINDEX name, or

@@ -29,11 +29,11 @@ struct token token_next(struct slice sql, size_t *at);
 /* Returns the next token without advancing. */
 struct token token_peek(struct slice sql, size_t at);
 
-/* Behind all white space and comments at `at`. */
+/* Returns the offset after all white space and comments at `at`. */
 size_t token_skip_space(struct slice sql, size_t at);
-/* Behind the comment at `at`; `at` itself when there is none. */
+/* Returns the offset after the comment at `at`, or `at` if there is none. */
 size_t token_skip_comment(struct slice sql, size_t at);
-/* Behind the quoted thing at `at`. */
+/* Returns the offset after the string or quoted name at `at`. */
 size_t token_skip_quoted(struct slice sql, size_t at);
 
 bool token_is_word(struct token t, const char *word);	     /* a bare word, whatever its case */
@@ -55,8 +55,8 @@ bool token_is_blob(struct slice sql, struct token t);
 struct slice token_content(struct slice sql, struct token t, uint8_t *space);
 
 /* A pattern is words, numbers and characters with single spaces between them, such as "IF NOT
- * EXISTS". An underscore stands for any token. These move *at past it if it comes next; past its
- * next occurrence, if there is one. */
+ * EXISTS". An underscore stands for any token. token_take() moves *at past the pattern if it comes
+ * next; token_seek() moves *at past its next occurrence, if there is one. */
 bool token_take(struct slice sql, size_t *at, const char *pattern);
 bool token_seek(struct slice sql, size_t *at, const char *pattern);
 bool token_follows(struct slice sql, size_t at, const char *pattern);

@@ -46,7 +46,7 @@ void thread_add_signal_stack(void)
 		return;
 	tried = true;
 	pthread_once(&once, make_stack_key);
-	/* A sanitizer brings its own. */
+	/* Keep an existing signal stack, such as a sanitizer's. */
 	if (!has_stack_key || sigaltstack(NULL, &stack) != 0 || !(stack.ss_flags & SS_DISABLE))
 		return;
 	stack = (stack_t){.ss_sp = mmap(NULL, SIGNAL_STACK_BYTES, PROT_READ | PROT_WRITE,
@@ -100,7 +100,7 @@ static _Thread_local bool is_low;
 void thread_priority_lower(void)
 {
 	struct sched_param none = {0};
-	pid_t thread = gettid(); /* Linux keeps both for each thread */
+	pid_t thread = gettid(); /* on Linux, policy and nice value are per thread */
 
 	is_low = true;
 	sched_setscheduler(thread, SCHED_BATCH, &none);

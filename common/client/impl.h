@@ -97,7 +97,7 @@ struct caller {
 	uint64_t started_us, deadline_us;
 	uint64_t earlier_us; /* its age at the start, if another sender has tried it */
 	bool sent_age;	     /* this try has the prefix of common/proto/resend.h */
-	bool omits_age;	     /* the next one must not, because its node is too old */
+	bool omits_age;	     /* omit that prefix in the next try: the node is too old */
 	uint64_t full_us;    /* when a node first reported that it has no space; 0: none has */
 	int last_status;     /* status of the last failure */
 	char last_text[ERR_TEXT_MAX];

@@ -145,7 +145,7 @@ static void *look_up(void *arg)
 	if (link_submit_begin(l)) {
 		if (!failed)
 			take_found(l, found);
-		l->way = UINT32_MAX; /* before the first one */
+		l->way = UINT32_MAX; /* so that the next address is number 0 */
 		if (l->ways_n == 0)
 			link_fail(l, ERR_UNREACHABLE, "no connection: %s",
 				  failed ? gai_strerror(failed) : "the host name has no address");

@@ -144,7 +144,8 @@ void frame_in_skip(struct frame_in *f, size_t n)
 	f->start += n;
 }
 
-/* Nothing follows a large body before the next frame_in_room. */
+/* Returns the large frame once it is complete. No further frame can have been received before the
+ * next call of frame_in_room. */
 static int next_large(struct frame_in *f, uint8_t *ret_type, struct slice *ret_body)
 {
 	if (f->large_n < f->large->size_bytes)

@@ -3,9 +3,9 @@
 #ifndef DROVER_COMMON_MYSQL_ANALYZE_H
 #define DROVER_COMMON_MYSQL_ANALYZE_H
 
-/* In the log: the first one creates sqlite_stat1, the next two begin changes of its rows, and the
- * fourth loads them on the writer. The view changes the schema version, so that all other
- * connections load them too. */
+/* In the log, ANALYZE_CREATE creates sqlite_stat1, ANALYZE_DELETE and ANALYZE_INSERT begin the
+ * statements that change its rows, and ANALYZE_LOAD loads them on the writer. Creating the view
+ * changes the schema version, so that all other connections load them too. */
 #define ANALYZE_CREATE "ANALYZE sqlite_master"
 #define ANALYZE_DELETE "DELETE FROM sqlite_stat1 WHERE tbl"
 #define ANALYZE_INSERT "INSERT INTO sqlite_stat1 VALUES"

@@ -31,7 +31,7 @@ static bool is_letter(uint32_t c)
 	return c >= 0x80 || is_ascii_letter((uint8_t)c);
 }
 
-/* The bytes of the text's first character. A byte that is no character counts as a letter. */
+/* The length in bytes of the first character. An invalid UTF-8 byte counts as a letter. */
 static size_t first(struct slice text, bool *ret_letter)
 {
 	uint32_t c = *text.p;
@@ -41,7 +41,7 @@ static size_t first(struct slice text, bool *ret_letter)
 	return n ? n : 1;
 }
 
-/* The length of the letters, or of the other characters, at the beginning. */
+/* The length in bytes of the leading run of letters, or of non-letters if `letters` is false. */
 static size_t run_of(struct slice text, bool letters)
 {
 	size_t at = 0;
@@ -67,7 +67,7 @@ bool fulltext_next_word(struct slice *text, struct slice *ret)
 	return ret->n > 0;
 }
 
-/* Are letters of ASCII equal only if they differ at most in case? */
+/* Whether the collation treats different ASCII letters as unequal, apart from their case. */
 static bool keeps_ascii_apart(enum weights weights)
 {
 	return weights < WEIGHTS_TAILORED;

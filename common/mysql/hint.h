@@ -15,13 +15,13 @@
  * SELECT share; a bit for each key that would search by this condition; the rows at which the
  * query stops, or 0; and 1 if an index has the rows in the wanted order. */
 #define HINT_KEY "/*?key "
-/* Around what is to be left out if a key has many rows for each value of its first column, whose
- * quoted name follows. */
+/* Encloses SQL to omit if a key has many rows for each value of its first column. The argument is
+ * that column's quoted name. */
 #define HINT_DENSE "/*?dense "
-/* Around what is to be left out if the keys of the SELECT whose number follows find fewer rows than
- * the table has. */
+/* Encloses SQL to omit if the keys of a SELECT find fewer rows than the table has. The argument is
+ * that SELECT's number (see HINT_KEY). */
 #define HINT_FEW "/*?few "
-/* The same if each of them finds many rows, for that SELECT's LIMIT. */
+/* Like HINT_FEW, but omitted if each key finds many rows relative to that SELECT's LIMIT. */
 #define HINT_MANY "/*?many "
 /* Around a condition that is false if its my_match() is 0. The quoted columns follow. */
 #define HINT_WORDS "/*?words "

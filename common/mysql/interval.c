@@ -92,7 +92,7 @@ static bool add_part(struct interval *i, enum part part, int64_t n)
 	return i->us <= MICROS_MAX;
 }
 
-/* "1.5" seconds; for all other units the number is whole. */
+/* Reads an interval of a single unit. Only SECOND accepts a fraction, as in "1.5". */
 static bool read_single(struct slice text, const struct unit *u, struct interval *i)
 {
 	const uint8_t *point = text.n ? memchr(text.p, '.', text.n) : NULL;

@@ -160,7 +160,7 @@ static bool walk(const struct json_path_search *s, unsigned at, struct json_node
 	default:
 		if (node->kind == JSON_NODE_ARRAY)
 			return walk_members(s, at, node);
-		/* Any other value is an array of itself. */
+		/* A value that is not an array is treated as an array with that one element. */
 		return step->kind != JSON_STEP_INDEX || json_step_index(step->from, 1) > 0 ||
 		       json_step_index(step->to, 1) < 0 || walk(s, at + 1, node);
 	}

@@ -17,7 +17,7 @@
 
 struct moment {
 	bool date, time; /* which parts it has */
-	bool negative;	 /* only a time alone */
+	bool negative;	 /* only for a time without a date */
 	int year, month, day;
 	int hour, minute, second, micro;
 	int digits; /* of the fraction that are written, if it is not 0 or the type says so */

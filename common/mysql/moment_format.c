@@ -24,7 +24,7 @@ const char *moment_weekday_name(int weekday)
 
 /* --- writing --- */
 
-/* The parts of a clock; false: `part` is none of them. */
+/* Writes a time specifier such as %H or %i. false: `part` is not a time specifier. */
 static bool put_clock(const struct moment *m, char part, struct buf *b)
 {
 	int of_day = m->hour % 24, twelve = of_day % 12 ? of_day % 12 : 12;
@@ -139,9 +139,9 @@ bool moment_format(const struct moment *m, struct slice format, struct buf *b)
 struct format_parser {
 	const uint8_t *p, *end;
 	struct moment m;
-	int year_day, weekday, week, week_year; /* -1: not told */
+	int year_day, weekday, week, week_year; /* -1: not in the input */
 	char week_part, week_year_part;		/* their letters in the format; 0: none */
-	bool twelve, afternoon;			/* a clock with AM and PM */
+	bool twelve, afternoon;			/* 12-hour clock; PM */
 };
 
 static bool number(struct format_parser *s, int digits, int most, int *ret)

@@ -6,7 +6,7 @@
 
 /* false: the moment lacks a part that the format asks for, or it has no name, like month 0. */
 bool moment_format(const struct moment *m, struct slice format, struct buf *b);
-/* The same for TO_CHAR's formats, 'YYYY-MM-DD'. Returns how much of the format is sound. */
+/* The same for TO_CHAR's formats, 'YYYY-MM-DD'. Returns the length of the format's valid prefix. */
 size_t moment_format_oracle(const struct moment *m, struct slice format, struct buf *b);
 
 /* Reads a text of that format; what follows it is ignored. The result has a date, a time or both,

@@ -124,7 +124,7 @@ static bool skip_separator(struct moment_reader *r)
 	return r->p > begin && at_digit(r);
 }
 
-/* The clock behind a date: "10", "10:11", "10:11:12.5". */
+/* Reads the time after a date: "10", "10:11", "10:11:12.5". */
 static void read_clock(struct moment_reader *r, struct moment *m)
 {
 	int *const parts[] = {&m->hour, &m->minute, &m->second};

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define READ_MAX 400 /* digits; more change nothing in a double but its size */
+#define READ_MAX 400 /* longer numbers are copied to the heap */
 
 static bool is_digit(uint8_t c)
 {
@@ -47,7 +47,7 @@ size_t number_length(struct slice s)
 	return at;
 }
 
-/* Infinite if it is too large. */
+/* Parses the number at the start of `text`. Returns an infinity on overflow. */
 static double real_of(struct slice text)
 {
 	char copy[READ_MAX + 1];

@@ -143,7 +143,7 @@ static bool has_letter(enum stored_letters letters, uint32_t c)
 	return has;
 }
 
-/* How many bytes at the beginning are characters that the column takes. */
+/* The length in bytes of the longest prefix that is valid in the column's character set. */
 static size_t taken(enum stored_letters letters, struct slice text)
 {
 	size_t at = 0, n;

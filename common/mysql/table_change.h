@@ -16,11 +16,11 @@
 /* The format of a column's stored values. In columns of the same format, a value means the same,
  * though it may not fit. These numbers are stored. */
 enum column_format {
-	FORMAT_UNKNOWN,		      /* passes for any other */
+	FORMAT_UNKNOWN,		      /* matches every format */
 	FORMAT_DROPPED,		      /* of a queued value whose column is gone */
 	FORMAT_SQLITE,		      /* plus enum affinity */
 	FORMAT_MYSQL = 16,	      /* and above: column_format_of() */
-	FORMAT_UNCONVERTED = 1 << 30, /* plus that of a queued value whose conversion has failed */
+	FORMAT_UNCONVERTED = 1 << 30, /* flag: converting a queued value has failed */
 };
 
 uint32_t column_format_of(struct my_type type);
@@ -31,16 +31,17 @@ static inline bool column_formats_match(uint32_t a, uint32_t b)
 }
 
 struct column_change {
-	struct slice from, to; /* its names; empty: it was added, or dropped */
+	struct slice from, to; /* old name (empty: added) and new name (empty: dropped) */
 	uint32_t from_format, to_format;
-	/* Returns the new value for the old one in ?1, with zone_notes.h. Empty: it stays. */
+	/* A query that computes the new value from the old one in ?1. It may carry time zone rules
+	 * (zone_notes.h). Empty: the value is unchanged. */
 	struct slice query;
-	struct slice inputs; /* or its parameters are these new columns: a byte string for each */
+	struct slice inputs; /* if set, the new columns that are its parameters, as byte strings */
 };
 
 struct table_change {
 	bool renumbers;	       /* rows may have other rowids */
-	struct slice new_name; /* empty: it stays. Otherwise nothing else changes. */
+	struct slice new_name; /* empty: not renamed. A rename has no other changes. */
 	struct rd columns;
 };
 

@@ -13,10 +13,10 @@ struct slice text_part(struct slice text, int64_t from, int64_t length, bool byt
 struct slice text_left(struct slice text, int64_t length, bool bytes);
 struct slice text_right(struct slice text, int64_t length, bool bytes);
 
-/* LOCATE: the position of `what`, at `from` or behind it; 0: not there. */
+/* LOCATE: the position of `what`, at or after `from`; 0: not found. */
 int64_t text_find(struct slice text, struct slice what, int64_t from, bool bytes);
-/* SUBSTRING_INDEX: what stands before the count-th separator, or behind it, from the end, if the
- * count is negative. */
+/* SUBSTRING_INDEX: the text before the count-th separator. A negative count counts from the end,
+ * and returns the text after the separator. */
 struct slice text_before(struct slice text, struct slice separator, int64_t count);
 /* The same for a negative count, but of overlapping separators the last one counts. */
 struct slice text_after(struct slice text, struct slice separator, int64_t count);

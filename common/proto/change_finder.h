@@ -29,9 +29,9 @@ struct change_finder {
 	struct change_walk *walk;
 	struct row_count *counts; /* by transaction */
 	size_t counts_n, counts_max;
-	size_t counts_at; /* those before it are of earlier transactions */
+	size_t counts_at; /* earlier counts belong to earlier transactions */
 	size_t left;	  /* matches in the current entry that are still to come */
-	size_t place;	  /* of that entry in `changes` */
+	size_t place;	  /* index in `changes` where the current entry's matches go */
 	struct buf line;
 };
 

@@ -102,7 +102,7 @@ enum fault_when {
 struct fault {
 	enum fault_kind kind;
 	uint32_t peer; /* node id; 0 for a fault of the node itself */
-	unsigned ways; /* set of enum fault_way; 0 for the same */
+	unsigned ways; /* set of enum fault_way; 0 for a fault of the node itself */
 	uint64_t for_ms;
 	/* Not for a cut: */
 	unsigned types;	 /* only these messages; 0: all */

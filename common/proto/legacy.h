@@ -34,14 +34,15 @@ void legacy_statement_read(struct sql_statement *s, uint32_t flags, struct buf *
 #define LEGACY_ANALYZE_SWEEPS "ANALYZE /* stale */ sqlite_schema"
 #define LEGACY_ANALYZE_SAMPLES "ANALYZE /* sampled */"
 
-/* They ignore unknown flags, except in a request that begins with this statement. */
+/* Whether old releases reject unknown flags in a request that begins with this statement. In all
+ * other requests they ignore them. */
 bool legacy_rejects_flags(struct slice first_statement);
 
-/* They lack precondition_failed(). This expression fails there too. */
+/* Replaces precondition_failed(), which old releases lack: it fails with an integer overflow. */
 #define LEGACY_FAILURE "abs(-9223372036854775808)"
 #define LEGACY_FAILURE_REASON REASON_INTEGER_RANGE
 
-/* Their RPC failures have no detail. Is it that of a node that is stopping? */
+/* Whether an RPC failure from an old release, which has no detail, says the node is stopping. */
 bool legacy_is_stopping(int status, struct slice text);
 /* Does the error say that the node is too old for the RPC method, or for CLUSTER SET or PIN? */
 bool legacy_lacks_method(const struct err *e);

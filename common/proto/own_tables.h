@@ -12,7 +12,7 @@
  * compared. Only admins write them, and MySQL sessions list them only with the replication role. */
 #define MIGRATION_TABLE "_drover_migration"
 
-/* A name may be of several kinds. Case matters only for the two of merge.h. */
+/* A name may be of several kinds. Only OWN_BOOKKEEPING and OWN_MERGE_STATE are case-sensitive. */
 enum own_table {
 	OWN_SQLITE = 1,
 	OWN_DROVER = 2, /* "drover_", which includes the next two */
@@ -33,7 +33,8 @@ static inline bool own_table_is(struct slice name, unsigned kinds)
 	       (kinds & OWN_MIGRATION && slice_begins_nocase(name, MIGRATION_TABLE));
 }
 
-/* As conditions on a column in SQL: OWN_DROVER; neither that nor OWN_SQLITE. */
+/* SQL conditions on the column `name`: it is OWN_DROVER; it is neither OWN_DROVER nor
+ * OWN_SQLITE. */
 #define OWN_DROVER_SQL(name) name " LIKE 'drover\\_%' ESCAPE '\\'"
 #define NOT_OWN_SQL(name) \
 	name " NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND " name " NOT LIKE 'drover\\_%' ESCAPE '\\'"

@@ -20,7 +20,7 @@
 
 enum permission_flag {
 	PERMISSION_ANY = 1,	   /* one of the privileges is enough */
-	PERMISSION_OF_DEFINER = 2, /* it never falls to the caller */
+	PERMISSION_OF_DEFINER = 2, /* not checked if no definer is known */
 };
 
 struct permission {

@@ -27,7 +27,7 @@ struct regain_plan {
 	struct regain_key {
 		uint32_t id;
 		uint8_t key[LINK_KEY_BYTES];
-		/* The key on its host, which an abandoned attempt may have put there. */
+		/* The key now on the node's host, possibly from an abandoned attempt. */
 		uint8_t present[LINK_KEY_BYTES];
 	} nodes[CONF_NODES_MAX];
 };

@@ -46,11 +46,11 @@ enum sql_flag {
 			    resolved with these names no namespace */
 };
 
-/* More flags: changes are counted as MySQL does. An INSERT counts 2 for a row that it changes (ON
- * CONFLICT) or replaces, and rows that stay as they were count nothing, or 1 with SQL_COUNT_FOUND.
- * last_rowid is that of the last row that was inserted, with SQL_FIRST_ID of the first one; the
- * last changed one's, as a negative number, if none was; or what my_last_id() was told; or with
- * SQL_COUNT_SAME how many rows an UPDATE left as they were. */
+/* More flags, for counting changes as MySQL does. An INSERT counts 2 for a row that it updates (ON
+ * CONFLICT) or replaces. An unchanged row counts 0, or 1 with SQL_COUNT_FOUND. last_rowid is the
+ * rowid of the last inserted row, or with SQL_FIRST_ID of the first. If no row was inserted, it is
+ * the negated rowid of the last changed row. It can instead be the value passed to my_last_id(), or
+ * with SQL_COUNT_SAME the number of rows that an UPDATE left unchanged. */
 #define SQL_COUNT_CHANGED 64u
 #define SQL_COUNT_FOUND 128u
 #define SQL_FIRST_ID 256u
@@ -294,7 +294,7 @@ struct sql_result_cursor {
 void sql_result_cursor_init(struct sql_result_cursor *c, const struct sql_answer *a);
 /* Returns 1, 0, -1 like sql_cursor_next. */
 int sql_result_next(struct sql_result_cursor *c, struct sql_result *ret_result);
-/* false: the response has none. The second requires it to be SQL_ROWS. */
+/* false: the response has no result, or for sql_first_rows() its first one is not SQL_ROWS. */
 bool sql_first_result(const struct sql_answer *a, struct sql_result *ret_result);
 bool sql_first_rows(const struct sql_answer *a, struct sql_result *ret_rows);
 

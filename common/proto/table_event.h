@@ -32,7 +32,7 @@ enum table_event_kind {
 struct table_event {
 	enum table_event_kind kind;
 	uint64_t id;	    /* for the table or the columns that it adds (object_id.h) */
-	uint32_t statement; /* the one that caused it, from 1, of those that change feeds show */
+	uint32_t statement; /* number of the causing statement among those in the feed, from 1 */
 	struct slice table;
 	struct table_change change;
 	struct slice encoded, encoded_change;
@@ -45,13 +45,14 @@ bool table_event_next(struct rd *events, struct table_event *ret_event);
 struct table_events_maker {
 	struct buf *out;
 	uint64_t hlc_us; /* of the transaction, which makes the ids unique */
-	bool planned;	 /* by the MySQL planner, which describes every change of columns */
+	bool planned;	 /* the MySQL planner made it, and so describes every column change */
 	uint32_t statements_n;
 	struct slice described;
 	char copy[LOGGED_NAME_BYTES]; /* the table that is to replace the described one */
 };
 
-/* First, if there is one: a table's name and its change, as in sql_descriptor.access. */
+/* Call this before adding statements, if the planner has described the change. `description` is a
+ * table's name and its change, as in sql_descriptor.access. */
 void table_events_add_description(struct table_events_maker *m, struct slice description);
 void table_events_add_statement(struct table_events_maker *m, struct slice sql);
 

@@ -41,8 +41,8 @@ struct undo_cell {
 
 /* Appends the column number and the value of each known cell. */
 void undo_cells_put(struct buf *b, const struct undo_cell *cells, uint32_t n);
-/* Sets the encoded cells, which then point into `encoded`. The first keeps the other cells, and the
- * second makes them unknown. false: malformed. */
+/* Both decode into `cells`, which then point into `encoded`. undo_cells_add() keeps the cells that
+ * are not encoded; undo_cells_get() marks them unknown. false: malformed. */
 bool undo_cells_add(struct slice encoded, struct undo_cell *cells, uint32_t n);
 bool undo_cells_get(struct slice encoded, struct undo_cell *cells, uint32_t n);
 

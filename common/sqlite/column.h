@@ -4,7 +4,7 @@
 
 #include "common/buf.h"
 
-/* A table's rowid has those of these names that no column has. The first free one is used. */
+/* Each of these names refers to the rowid unless a column has it. The first free one is used. */
 #define ROWID_NAMES_N 3
 static const char *const rowid_names[ROWID_NAMES_N] = {"rowid", "_rowid_", "oid"};
 

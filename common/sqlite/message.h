@@ -11,14 +11,15 @@
 
 #include "common/err.h"
 
-/* Stored triggers raise the same for the checks that they enforce. */
+/* SQLite's messages for constraints. Stored triggers that enforce a constraint raise them too. */
 #define SQLITE_SAYS_CHECK "CHECK constraint failed: "
 #define SQLITE_SAYS_FOREIGN_KEY "FOREIGN KEY constraint failed"
-/* The name of the check that keeps an AUTO_INCREMENT column within its type, before the column's.
- */
+/* Followed by the column's name, this names the check that keeps an AUTO_INCREMENT column within
+ * the range of its type. */
 #define COUNTER_CHECK "auto_increment."
 
-/* A view that only MySQL clients can read fails with this as a JSON path, in any SQLite. */
+/* A view that only MySQL clients can read uses this message as an invalid JSON path, so that
+ * reading the view fails with it in any SQLite. */
 #define SQLITE_MYSQL_VIEW "this view uses functions of MySQL: read it over MySQL''s protocol"
 
 /* Returns the message, or a clearer one for SQLITE_MYSQL_VIEW. */

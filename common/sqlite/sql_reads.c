@@ -1,6 +1,6 @@
 #include "common/sqlite/sql_reads.h"
 
-#define DEPTH_MAX 64 /* any deeper comma counts as one in a FROM */
+#define DEPTH_MAX 64 /* in deeper parentheses, every comma is assumed to precede a table */
 
 bool sql_reads_are_hidden(struct slice function)
 {

@@ -97,7 +97,7 @@ int tls_server_self_sign(struct tls_server **ret_server, const char *cluster_id,
 	char pem[CERT_PEM_MAX];
 	int rc = cert_tls_key(secret, r.tls_key, e);
 
-	r.kind = LINK_NODE; /* only that kind names hosts */
+	r.kind = LINK_NODE; /* only a node's certificate has host names */
 	r.for_s = SELF_SIGNED_S;
 	if (rc == 0)
 		rc = cert_issue(cluster_id, secret, &r, pem, e);

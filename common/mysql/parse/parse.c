@@ -56,8 +56,8 @@ static bool is_blank(uint8_t c)
 	return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-/* What MySQL shows of the text from `at` on: without the semicolons and blanks at its end, and
- * without half a character. */
+/* The text that a syntax error quotes after "near", as in MySQL: from `at` on, without trailing
+ * semicolons and blanks, and truncated at a character boundary. */
 static struct slice near_of(const struct parser *p, const uint8_t *at)
 {
 	const uint8_t *end = p->s.end;
@@ -72,7 +72,7 @@ static struct slice near_of(const struct parser *p, const uint8_t *at)
 	return slice_of(at, end > at ? (size_t)(end - at) : 0);
 }
 
-/* Lines begin to count at the statement, and those inside of quotes do not. */
+/* The line number of `at`, from the statement's start. Newlines inside quotes do not count. */
 static unsigned line_of(const struct parser *p, uint32_t at)
 {
 	struct my_lexer s = {.begin = p->s.begin, .p = p->start, .end = p->s.end, .o = p->s.o};

@@ -196,7 +196,7 @@ static struct ast *convert(struct parser *p)
 	return parse_end(p, &b);
 }
 
-/* What concerns partitions as a whole: TRUNCATE PARTITION p0, REORGANIZE PARTITION p0 INTO (…) */
+/* Parses an action on partitions: TRUNCATE PARTITION p0, REORGANIZE PARTITION p0 INTO (…) */
 static struct ast *partition_part(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_OPTION);

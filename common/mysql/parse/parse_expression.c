@@ -23,7 +23,7 @@ static struct ast *query_in_parentheses(struct parser *p, enum ast_kind kind)
 	return parse_end(p, &b);
 }
 
-/* What IN is followed by. */
+/* Parses the parenthesized list or subquery after IN. */
 static struct ast *set_of_values(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_LIST);
@@ -368,7 +368,7 @@ static struct ast *choice(struct parser *p)
 	return parse_end(p, &b);
 }
 
-/* A name is a function if "(" follows. */
+/* Parses what follows a name: "(" makes it a function call, and -> or ->> a JSON access. */
 static struct ast *behind_name(struct parser *p, struct ast *name)
 {
 	if (p->tok.word == S_OPEN)

@@ -150,7 +150,7 @@ static struct ast *derived(struct parser *p, uint32_t at, struct ast *query)
 	return parse_end(p, &b);
 }
 
-/* (a, b) is a join, so that it may be joined with others. */
+/* Parses "a, b" inside parentheses as a JOIN node, so that it can be an operand of a join. */
 static struct ast *tables(struct parser *p)
 {
 	struct ast *left = joins(p, factor(p));
@@ -177,7 +177,8 @@ static struct ast *enclosed(struct parser *p)
 	}
 	bool query = parse_at_query(p) || p->tok.word == W_VALUES;
 	n = query ? parse_query(p) : tables(p);
-	/* ((SELECT 1) UNION SELECT 2): the inner one looked like a table without a name. */
+	/* ((SELECT 1) UNION SELECT 2): (SELECT 1) was parsed as a derived table without an
+	 * alias. */
 	if (!p->rc && n->kind == AST_DERIVED && !n->first->next &&
 	    (parse_at_query_rest(p) || p->tok.word == S_CLOSE)) {
 		n = parse_query_rest(p, n->first);
@@ -300,7 +301,7 @@ static struct ast *put_under(struct parser *p, struct ast *tree, const struct as
 	return tree;
 }
 
-/* Goes on behind `left` with all joins that follow. */
+/* Parses all joins that follow the table `left`. */
 static struct ast *joins(struct parser *p, struct ast *left)
 {
 	while (at_join(p)) {

@@ -231,7 +231,7 @@ static struct ast *option_value(struct parser *p)
 	case S_DECIMAL:
 	case S_TEXT:
 	case S_HEX:
-		return parse_literal(p); /* a COLLATE behind it is the next option */
+		return parse_literal(p); /* a COLLATE after it is the next option */
 	case W_DEFAULT:
 	case W_BINARY:
 		name.node->text = parse_content(p);

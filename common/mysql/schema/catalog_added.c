@@ -21,7 +21,7 @@ bool catalog_added_is_number(const struct my_column *c)
 	return false;
 }
 
-/* What define_column() writes for a plain LONGTEXT. */
+/* Whether this is what the planner's define_column() writes for a real LONGTEXT column. */
 static bool is_planners(struct slice definition)
 {
 	return slice_eq(definition, slice_str(" LONGTEXT DEFAULT NULL")) ||

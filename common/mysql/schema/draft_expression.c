@@ -11,9 +11,9 @@
 struct printing {
 	struct table_draft *d;
 	struct buf *b;
-	bool mysql;    /* every operator is in parentheses */
-	bool rewrites; /* and has the name that MySQL shows, which MariaDB may not know */
-	const struct ast *refused; /* what a table's definition cannot have */
+	bool mysql;		   /* every operator is in parentheses */
+	bool rewrites;		   /* also use MySQL's spellings, which MariaDB may not know */
+	const struct ast *refused; /* a node that is not allowed in a table's definition */
 };
 
 static void print(struct printing *p, const struct ast *x, enum level least);

@@ -46,7 +46,7 @@ static void read_collation(struct table_draft *d, const struct ast *o)
 	d->charset_given = true;
 }
 
-/* "A=1 B=2" has the value 2 for B. */
+/* Looks up `name` in a list of options such as "A=1 B=2". .p is NULL if it is missing. */
 static struct slice value_in(struct slice options, const char *name)
 {
 	size_t n = strlen(name), i = 0;
@@ -108,7 +108,7 @@ static void keep_option(struct table_draft *d, const struct ast *o, const uint16
 	*options = draft_keep(d, slice_of(text, n));
 }
 
-/* The engine's usual spelling; drover keeps all tables alike, whatever they ask for. */
+/* Records the engine's canonical name, or "" for InnoDB. It does not affect how rows are stored. */
 static void read_engine(struct table_draft *d, const struct ast *o)
 {
 	static const char *const engines[] = {"InnoDB",	 "MyISAM", "MEMORY",	"Aria",

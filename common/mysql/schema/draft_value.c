@@ -12,7 +12,7 @@
 
 struct plain {
 	struct slice text;
-	bool number; /* written as one */
+	bool number; /* the literal is a number */
 };
 
 static struct slice bytes_of(struct table_draft *d, const struct ast *x)
@@ -24,7 +24,7 @@ static struct slice bytes_of(struct table_draft *d, const struct ast *x)
 	return bytes;
 }
 
-/* false: an expression. */
+/* Reads the value of a literal. false: `x` is an expression instead. */
 static bool plain_of(struct table_draft *d, const struct ast *x, struct plain *ret)
 {
 	const struct ast *first = x->first;
@@ -256,7 +256,7 @@ static bool as_text(struct table_draft *d, struct slice text, struct my_type t, 
 	       (!limited || text_length(text, my_type_binary(t)) <= t.length);
 }
 
-/* A number is the string that it shows: 007 is 7. */
+/* The literal as a string. A decimal number is normalized: 007 becomes "7". */
 static struct slice shown(struct table_draft *d, const struct ast *x, const struct plain *p)
 {
 	char text[DECIMAL_TEXT_MAX];

@@ -18,7 +18,7 @@ bool alter_has(const struct table_draft *d, uint32_t column)
 	return place_of(d, column) != NO_COLUMN;
 }
 
-/* By its name in the old table, or else one that this statement adds. */
+/* Finds a column by its name in the old table, or else among those that this statement adds. */
 static uint32_t target(const struct table_draft *d, struct slice name)
 {
 	uint32_t i = my_table_column(d->old, name);
@@ -81,7 +81,7 @@ static void rename_columns(struct table_draft *d, const struct ast *alter)
 			continue;
 		uint32_t i = target(d, old_name(n));
 		if (i == NO_COLUMN && def)
-			continue; /* it may be one that is added */
+			continue; /* this statement may add the column */
 		if (i == NO_COLUMN) {
 			if (!(n->flags & AST_F_IF_EXISTS))
 				unknown(d, n->text);
@@ -162,8 +162,8 @@ static void define_again(struct table_draft *d, const struct ast *action)
 	place_column(d, def, i);
 }
 
-/* ALTER a SET DEFAULT 1, DROP DEFAULT, SET INVISIBLE. A column that may be NULL and has no default
- * has NULL: SHOW CREATE TABLE could not tell the difference. */
+/* ALTER a SET DEFAULT 1, DROP DEFAULT, SET INVISIBLE. DROP DEFAULT gives a nullable column DEFAULT
+ * NULL, since SHOW CREATE TABLE could not show the difference. */
 static void alter_column(struct table_draft *d, const struct ast *action)
 {
 	const struct ast *option = action->first;

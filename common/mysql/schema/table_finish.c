@@ -181,7 +181,7 @@ static int by_name(const void *a, const void *b)
 			     ((const struct my_foreign *)b)->name);
 }
 
-/* The number after the table's name and `between`, or 0. */
+/* Returns N if `name` is the table's name, `between` and a number N; otherwise 0. */
 static unsigned number_of(const struct my_table *t, const char *between, struct slice name)
 {
 	size_t n = t->name.n + strlen(between);
