@@ -10,9 +10,9 @@
 #include <pthread.h>
 
 #define ALERTS_ROW "alerts"
-#define ALERTS_BYTES_MAX (2u << 20) /* of a request, a response or the file */
+#define ALERTS_BYTES_MAX (2u << 20) /* maximum size of a request, a response or the file */
 
-/* The first ones are those of enum webhook_url. */
+/* Kinds of failure: one for each enum webhook_url, and one for test messages. */
 enum { FAILURE_OF_TEST = WEBHOOK_URLS, FAILURES };
 
 struct alerts {
@@ -24,14 +24,14 @@ struct alerts {
 	pthread_mutex_t lock;	 /* never held during I/O */
 	json_t *target;		 /* NULL: disabled */
 	uint64_t target_index;	 /* of group 0, when it was last read */
-	uint64_t generation;	 /* counts its changes */
+	uint64_t generation;	 /* counts changes of the target */
 	struct decider *decider; /* exists with the target */
 	struct err failures[FAILURES];
 	uint64_t heartbeat_ms; /* when the next is due; UINT64_MAX: one is being posted */
 	struct {
 		uint32_t id;
 		uint64_t at_ms;
-	} stops[CONF_NODES_MAX]; /* that other nodes have announced */
+	} stops[CONF_NODES_MAX]; /* orderly stops that other nodes have announced */
 
 	/* Only for the thread "alerts": */
 	struct alert_survey survey;

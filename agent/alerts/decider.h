@@ -37,7 +37,7 @@ struct surveyed {
 	bool restarting; /* it has recently announced an orderly stop */
 	/* From its response: */
 	bool active; /* it runs rounds for the same webhook */
-	bool leads;  /* group 0 */
+	bool leads;  /* it leads group 0 */
 	bool claims;
 	uint64_t led;		/* a bit for each group whose leader it hears */
 	const json_t *problems; /* of problems_json */

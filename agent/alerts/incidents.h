@@ -13,7 +13,7 @@
 #include "common/link.h"
 
 #define INCIDENTS_MAX 128
-#define INCIDENTS_OPEN_MAX 64 /* further ones have to wait */
+#define INCIDENTS_OPEN_MAX 64 /* further incidents open only when others have closed */
 #define INCIDENT_ID_SIZE 17
 
 enum incident_sent { SENT_NOTHING, SENT_FIRING, SENT_RESOLVED };
@@ -21,7 +21,7 @@ enum incident_sent { SENT_NOTHING, SENT_FIRING, SENT_RESOLVED };
 struct incident_cause {
 	unsigned kind;	  /* of conditions.h */
 	uint32_t subject; /* by the kind's scope: the node, 0, or `about` */
-	uint32_t node;	  /* that is down, or has reported it */
+	uint32_t node;	  /* the node that is down, or that reported the problem */
 	char node_name[LINK_NAME_MAX];
 	char detail[PROBLEM_TEXT_MAX], remedy[PROBLEM_TEXT_MAX];
 };
@@ -29,7 +29,7 @@ struct incident_cause {
 struct alert_incident {
 	char id[INCIDENT_ID_SIZE];
 	struct incident_cause cause;
-	uint32_t voters, working; /* when it was opened */
+	uint32_t voters, working; /* node counts when the incident was opened */
 	uint64_t opened, closed;  /* logical times, which order the messages; closed 0: not yet */
 	uint64_t since_us, until_us;
 	enum incident_sent sent;

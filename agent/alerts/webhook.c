@@ -99,7 +99,8 @@ static int post(const json_t *target, enum webhook_url which, struct buf *body, 
 {
 	struct libcurl_trust trust;
 
-	/* The two URLs may need different authorities, so the system's remain trusted. */
+	/* The webhook and heartbeat URLs may need different CAs, so the system's CAs stay
+	 * trusted. */
 	if (libcurl_load(e) || libcurl_trust_init(&trust, json_field_text(target, "ca"), true, e))
 		return e->code;
 	/* The heartbeat usually goes to another service, which must not get the credentials. */

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALLS_MAX 4		    /* that may block */
-#define STATUS_BYTES_MAX (2u << 20) /* with a target's certificates */
+#define CALLS_MAX 4		    /* concurrent calls that may block */
+#define STATUS_BYTES_MAX (2u << 20) /* large, since a target may include certificates */
 #define DURATION_MIN_MS 1000
 
 struct backup_rpc {
@@ -208,7 +208,7 @@ static int disable(struct backup_rpc *c, struct err *e)
 	bool permanent = json_is_true(json_object_get(c->request, "permanent"));
 	int rc = 0;
 
-	/* The reason comes first, so that no crash leaves the backup off without one. */
+	/* Record why the backup is off before removing the target, so a crash cannot lose why. */
 	if (features_on(svc->features, FEATURE_OPERATIONS))
 		rc = record_off(c, permanent ? "permanent" : "disabled", e);
 	if (!rc)

@@ -7,7 +7,7 @@
 #include "common/log.h"
 
 #define WAIT_MS 30000
-#define IN_FLIGHT_BYTES (4u << 20) /* each is in memory up to four times */
+#define IN_FLIGHT_BYTES (4u << 20) /* each chunk is in memory up to four times */
 #define REMOTE_IN_FLIGHT_BYTES (16u << 20)
 
 struct upload_batch {
@@ -15,7 +15,8 @@ struct upload_batch {
 	const struct chunk_ref *chunks;
 	uint32_t members[CONF_NODES_MAX];
 	size_t members_n;
-	bool waits; /* for unreachable members */
+	/* retry later if a member is unreachable, instead of counting chunks as missing */
+	bool waits;
 	atomic_bool unreachable;
 	atomic_uint missing;
 };

@@ -18,11 +18,12 @@ struct chunk_upload {
 	struct chunk_cluster *cluster;
 	struct repository *repository;
 	uint64_t epoch;
-	struct prune *prune;		      /* that runs meanwhile, or NULL */
-	struct name_set *listed;	      /* the stored chunks; NULL: each is looked up */
-	bool rereads;			      /* verify stored chunks, and replace damaged ones */
-	uint64_t chunks, missing;	      /* added up over the batches that succeeded */
-	uint64_t first_wait_ms, last_wait_ms; /* for an unreachable member */
+	struct prune *prune;	  /* the pruning that runs concurrently, or NULL */
+	struct name_set *listed;  /* the stored chunks; NULL: each is looked up */
+	bool rereads;		  /* verify stored chunks, and replace damaged ones */
+	uint64_t chunks, missing; /* added up over the batches that succeeded */
+	/* First and last time of the current wait for an unreachable member. */
+	uint64_t first_wait_ms, last_wait_ms;
 };
 
 /* A take() for chunk_scan.h. After an error, pass the same chunks again. */

@@ -23,9 +23,9 @@ struct log_object {
 	uint64_t committed_us;
 	struct buf entries;
 	/* Only passed on to stored(): */
-	uint64_t sum;	  /* of the last entry; 0: not known */
-	uint64_t barrier; /* the index of the last one; 0: none */
-	uint64_t missing; /* chunks */
+	uint64_t sum;	  /* checksum of the last entry; 0: not known */
+	uint64_t barrier; /* index of the last barrier entry; 0: none */
+	uint64_t missing; /* number of chunks that no node could deliver */
 };
 
 struct log_upload {
@@ -35,7 +35,7 @@ struct log_upload {
 	void *ctx;
 
 	size_t started, ended, bytes;
-	struct err error; /* the first */
+	struct err error; /* the first upload error */
 	struct log_upload_slot {
 		struct repository *repository;
 		struct log_object object;

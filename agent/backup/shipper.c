@@ -164,7 +164,8 @@ static bool is_base_lost(const struct shipper *s)
 	return base && base->epoch == s->lost_epoch;
 }
 
-/* A lifecycle rule or a cleanup job may delete it, and the log is worthless without it. */
+/* Checks that the newest base copy still exists. A lifecycle rule or a cleanup job may delete it,
+ * and the log is worthless without it. */
 static void probe_base(struct shipper *s)
 {
 	const struct inventory_base *base = inventory_newest(&s->inventory);

@@ -35,8 +35,8 @@ struct shipper_verification {
 	atomic_bool done;
 	struct err error; /* this and took_ms belong to `thread` until `done` */
 	uint64_t took_ms;
-	uint64_t previous_us;	/* time_us when it began */
-	uint64_t checked_epoch; /* of its base copy */
+	uint64_t previous_us;	/* value of time_us when the run began */
+	uint64_t checked_epoch; /* epoch of the base copy that the run verifies */
 	uint64_t next_ms;	/* monotonic: the earliest time for the next */
 	struct shipper_failure failure;
 };
@@ -49,13 +49,13 @@ struct shipper {
 	atomic_bool stop, ended;
 
 	struct repository *repository;
-	bool loaded; /* the inventory */
+	bool loaded; /* the inventory has been loaded */
 	struct state_version stored_version, version;
 	struct inventory inventory;
 	bool must_save;		      /* even if nothing has changed */
 	uint64_t saved_us;	      /* when the round began that last stored it */
 	uint64_t saved_sum, copy_sum; /* its checksums in state/ and in state-copy */
-	uint64_t copy_due_ms;	      /* of state-copy */
+	uint64_t copy_due_ms;	      /* when to write state-copy next */
 	uint64_t verified_due_ms, review_due_ms;
 	char bucket_warning[OBJECTS_WARNING_MAX];
 	struct shipper_verification verification;

@@ -48,7 +48,7 @@ static bool is_base_due(struct shipper *s)
 		return false;
 	if (b && b->epoch == s->lost_epoch)
 		return true;
-	/* The third case is a copy from a clock that ran ahead: it cannot restore the present. */
+	/* A base copy dated in the future (the clock ran ahead) cannot restore the present. */
 	return !b || b->begun_us < s->shared->base_wanted_us ||
 	       now_us + CLOCK_SKEW_US < b->time_us || now_us >= b->time_us + every_us ||
 	       (b->log_bytes > LOG_BYTES_MIN && b->log_bytes > 2 * b->bytes);

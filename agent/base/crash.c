@@ -69,7 +69,7 @@ static void on_crash(int number, siginfo_t *info, void *context)
 	while (atomic_flag_test_and_set(&is_reported))
 		pause();
 	alarm(REPORT_S);
-	log_set_tap(NULL, NULL); /* it takes a lock */
+	log_set_tap(NULL, NULL); /* the tap takes a lock, which is unsafe here */
 	log_signal(number, info);
 	int n = backtrace(frames, FRAMES_MAX);
 	/* All but the first are return addresses, which may lie just after their function. */

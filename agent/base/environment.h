@@ -20,11 +20,11 @@ struct environment {
 	bool (*late)(void *ctx);
 	void *late_ctx;
 	uint32_t checkpoint_ms;		   /* 0: the default for a real disk */
-	uint64_t checkpoint_restart_bytes; /* 0: the same */
+	uint64_t checkpoint_restart_bytes; /* 0: the default for a real disk */
 	uint64_t snapshot_chunk_bytes;	   /* 0: the largest allowed */
 	uint64_t stream_credit_bytes;	   /* per group, as a replica; 0: the network default */
 	unsigned features;	   /* fixed feature level from the start; 0: as group 0 says */
-	struct settings *settings; /* the cluster-wide ones; NULL in a simulated node */
+	struct settings *settings; /* cluster-wide settings; NULL in a simulated node */
 };
 
 #endif

@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static int waiting[2]; /* a pipe */
+static int waiting[2]; /* a pipe with the records that wait to be stored */
 
 static void *store_records(void *dir)
 {
-	static char lines[65536]; /* a full pipe, so that a read ends with a whole line */
+	static char lines[65536]; /* As large as the pipe, so that a read ends with a whole line. */
 	char path[PATH_MAX], older[PATH_MAX];
 	ssize_t n;
 

@@ -78,7 +78,8 @@ void pause_look(uint32_t bear_ms, bool waited)
 	if (gap_ms < bear_ms && now_ms < asked_ms + AGAIN_MS)
 		return;
 	asked_ms = now_ms;
-	/* Read it also for short gaps: an old SIGCONT must not explain a later pause. */
+	/* Consume a pending SIGCONT even after a short gap, or it would be taken for the cause of a
+	 * later pause. */
 	bool stopped = was_continued();
 	if (gap_ms < bear_ms)
 		return;

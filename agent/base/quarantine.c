@@ -13,7 +13,7 @@
 #define RECORD_SUFFIX ".txt"
 #define NAME_SIZE 256
 #define PATH_SIZE (QUARANTINE_PATH_MAX + 4 * NAME_SIZE)
-#define DEPTH_MAX 3 /* an entry, snapshots/, one snapshot */
+#define DEPTH_MAX 3 /* directory levels: an entry, its snapshots/, one snapshot */
 #define OPEN_S 60
 /* Free space to keep, so that entries are deleted well before the node finds its disk full. */
 #define SPARE_BYTES (32u << 20)

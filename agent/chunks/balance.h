@@ -21,7 +21,8 @@ struct balance {
 	/* Private: */
 	uint64_t looked_ms; /* heal.looked_ms of the last scan that was evaluated */
 	bool going;
-	bool uneven; /* else only chunks with copies in one zone are moved */
+	/* Disk use is uneven. If false, only chunks with several copies in one zone are moved. */
+	bool uneven;
 	struct decide_loads loads;
 	uint64_t session, number; /* the chunks up to this one are done */
 	uint64_t moved;

@@ -49,7 +49,7 @@ static bool place(const struct compact_context *x, struct fs_piece *chunk)
 		if (!best)
 			return false;
 		taken[best - nodes->list] = true;
-		best->free_bytes -= CHUNK_BYTES_MAX; /* until the node is asked again */
+		best->free_bytes -= CHUNK_BYTES_MAX; /* an estimate, until the node reports again */
 		chunk->nodes[chunk->nodes_n++] = best->id;
 	}
 	return chunk->nodes_n > 0;

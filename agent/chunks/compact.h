@@ -21,20 +21,20 @@
 
 /* All zero at first. */
 struct compact {
-	struct fs_info seen;	       /* to notice changes */
+	struct fs_info seen;	       /* the last FS_INFO, to notice changes */
 	uint64_t changed_ms, began_ms; /* when the last change was seen; when the last pass began */
 	uint64_t retry_ms, full_ms;    /* when a failed pass is retried; when a full pass is due */
 	int64_t since_ns;	       /* files not changed since then need no work */
 	/* The current pass: */
 	uint64_t ino, offset; /* where it continues; ino 0: there is none */
 	int64_t next_since_ns;
-	uint64_t pieces, chunks; /* replaced; written */
+	uint64_t pieces, chunks; /* pieces replaced and chunks written so far */
 };
 
 /* What a step works with. */
 struct compact_context {
 	const char *namespace;
-	const struct fs_info *info; /* the newest */
+	const struct fs_info *info; /* the latest FS_INFO */
 	const struct agent_conf *conf;
 	struct chunk_asker *asker;
 	struct chunk_nodes *nodes;

@@ -7,13 +7,13 @@
 
 #include "agent/chunks/cluster.h"
 
-/* Tasks for about a second. */
+/* A batch of copy tasks that takes about a second. */
 struct chunk_copy_batch {
 	struct chunk_task tasks[CHUNK_TASKS_MAX];
 	size_t n;
 	uint64_t bytes;
-	/* The copies are moved: in the same request the sources' are recorded as bad, if enough
-	 * others are good, so that their nodes drop them (tidy.h). */
+	/* Move instead of copy: the request that records the new copies also marks the source
+	 * copies as bad, if enough others are good, so that their nodes drop them (tidy.h). */
 	bool moves;
 };
 

@@ -39,7 +39,7 @@ struct chunk_dir;
 struct chunk_dir_options {
 	const char *dir; /* made if it does not exist; its parent must */
 	const struct disk *disk;
-	uint64_t reserve_bytes; /* of the disk, that chunks never use */
+	uint64_t reserve_bytes; /* disk space that chunks must leave free */
 };
 
 int chunk_dir_open(struct chunk_dir **ret_dir, const struct chunk_dir_options *o, struct err *e);
@@ -69,7 +69,7 @@ uint64_t chunk_dir_trash_bytes(struct chunk_dir *f);
 struct chunk_usage {
 	uint64_t volume;
 	uint64_t bytes, trash_bytes;
-	uint64_t limit_bytes; /* of `bytes`, for the caller to enforce; 0: none */
+	uint64_t limit_bytes; /* limit for `bytes`, which the caller enforces; 0: none */
 };
 struct chunk_usage chunk_dir_usage(struct chunk_dir *f, uint64_t volume);
 void chunk_dir_limit(struct chunk_dir *f, uint64_t volume, uint64_t limit_bytes);

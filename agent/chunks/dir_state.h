@@ -27,16 +27,16 @@ struct chunk_dir {
 	bool counted[CHUNK_DIR_PARTS];
 	atomic_uint_fast64_t chunks, chunk_bytes, trash_bytes;
 	/* trash/<hour>/ exists for some hours from first_hour to hour. */
-	atomic_bool has_trash; /* or may have */
+	atomic_bool has_trash; /* the trash may contain chunks */
 	atomic_uint first_hour, hour;
 	uint64_t hour_ms;      /* when `hour` began, monotonic; 0: not known yet */
 	uint64_t held_from_ms; /* wall clock, as in the ctime of files; 0: nothing is held */
 };
 
 struct chunk_place {
-	char new[CHUNK_PATH_ROOM]; /* while it is written */
+	char new[CHUNK_PATH_ROOM]; /* path while the chunk is being written */
 	char final[CHUNK_PATH_ROOM];
-	char directory[CHUNK_PATH_ROOM]; /* of final */
+	char directory[CHUNK_PATH_ROOM]; /* the directory that contains `final` */
 };
 
 void chunk_place_find(const struct chunk_dir *f, const struct chunk_id *id,

@@ -9,7 +9,7 @@
 
 #define HOUR_MS 3600000u
 #define UNLINK_AT_ONCE 1000
-#define CTIME_SLACK_MS 1000 /* file systems round it down */
+#define CTIME_SLACK_MS 1000 /* file systems round ctime down */
 
 static void hour_path(const struct chunk_dir *f, unsigned hour, char *ret_path)
 {
@@ -211,7 +211,7 @@ static int delete_some(struct chunk_dir *f, unsigned hour, uint64_t volume, size
 		int one = d->unlink(d->ctx, path, &why);
 		if (one == 0)
 			count_out(f, volume_of(some.list[i]), size);
-		else if (one != ERR_NOT_FOUND) /* otherwise somebody has taken it back */
+		else if (one != ERR_NOT_FOUND) /* if not found, it was restored from the trash */
 			rc = err_set(e, one, "%s", why.text);
 	}
 	free(some.list);

@@ -23,7 +23,7 @@
 struct tidy {
 	struct chunk_dir *directory;
 	struct chunk_asker *asker;
-	uint32_t node; /* this one */
+	uint32_t node; /* this node's id */
 	struct chunk_owners owners;
 	/* What was done, for the log and the status. */
 	uint64_t removed, absent, extra;

@@ -216,7 +216,7 @@ static bool stays_voter(const struct balancer *b, raft_id id)
 	return votes;
 }
 
-/* NULL: it is ready. */
+/* Why the peer cannot be given a group now; NULL: it can. */
 static const char *why_not_ready(const struct balancer *b, const struct watched *peer,
 				 uint64_t now_ms)
 {
@@ -230,7 +230,7 @@ static const char *why_not_ready(const struct balancer *b, const struct watched 
 	return now_ms < peer->slow.at_ms ? "it acknowledges entries too slowly" : NULL;
 }
 
-/* NULL: it may be moved. */
+/* Why the group must not be moved now; NULL: it may be. */
 static const char *why_resting(const struct balancer *b, uint32_t group, uint64_t now_ms)
 {
 	const struct core_view *v = &b->views[group];

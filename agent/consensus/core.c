@@ -179,7 +179,7 @@ static void set_read_wait(const struct core *c, struct core_group *g, uint64_t w
 	g->read_wait_ms = wait_ms < least_ms ? least_ms : wait_ms > most_ms ? most_ms : wait_ms;
 }
 
-/* Collects the refused reads that want another try, and returns the others. */
+/* Queues the refused reads that may be retried, and returns the others. */
 static struct core_read *retry_reads(struct core *c, uint32_t group, struct core_read *list,
 				     uint64_t now_ms)
 {

@@ -135,7 +135,8 @@ static enum election_cause cause_of(const struct loop_options *o, const struct e
 		return ELECTION_HANDED_OVER;
 	if (e->led_by == 0 || e->led_by == o->conf->id)
 		return e->led_by ? ELECTION_REELECTED : ELECTION_UNKNOWN;
-	/* A closed connection is retried at once, and the result says more. */
+	/* Prefer the link's current state: a closed connection is retried at once, and the result
+	 * shows better whether the process or the host is gone. */
 	if (find_peer(o, e->led_by, &now) && now.end != PEER_END_NOT)
 		end = now.end;
 	if (end == PEER_END_CLOSED || end == PEER_END_REFUSED)

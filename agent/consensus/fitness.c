@@ -107,7 +107,8 @@ void fitness_disk_sample(struct fitness_disk *d, uint32_t wait_ms, const struct 
 		d->rank = FITNESS_HUNG;
 	else
 		d->rank = slow && majority_is_faster(v, sustained) ? FITNESS_SLOW : FITNESS_FIT;
-	/* If it is still slow a whole window later, leading was not the cause. */
+	/* Stop reporting the wait from before a handover when it expires, or if the disk is still
+	 * slow a whole window later: then the leader's load was not the cause. */
 	uint64_t age = d->samples - d->remembered_at;
 	if ((slow && age == WINDOW) || age >= FITNESS_REMEMBER_MS / FITNESS_SAMPLE_MS)
 		d->remembered_ms = 0;

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#define STALLED_MS 2500 /* an executor reports it every second */
+#define STALLED_MS 2500 /* a stall report lasts this long; it is repeated every second */
 #define REPEAT_MS 1000
 #define PAUSE_FIRST_MS 500u
 /* Leading for less time than this cannot be the cause of a slow disk. */

@@ -24,7 +24,7 @@ struct fitness_watch {
 	pthread_mutex_t lock; /* guards `disk` */
 	struct fitness_disk disk;
 	atomic_uint_fast64_t stalled_until_ms;
-	uint64_t repeat_ms; /* when to send the last change once more; 0: it was */
+	uint64_t repeat_ms; /* when to announce the last change again; 0: already done */
 	uint64_t followed_ms[CORE_GROUPS_MAX]; /* when it last did not lead the group */
 	struct fitness_attempt {
 		raft_id to;

@@ -69,7 +69,7 @@ const char *loop_lease_state(struct loop *l, uint32_t group)
 {
 	static const char *const reasons[] = {
 		[RAFT_LEASE_POSSIBLE] = "not granted",
-		[RAFT_LEASE_OFF] = "not granted", /* it has only just been turned on */
+		[RAFT_LEASE_OFF] = "not granted", /* leases were only just enabled */
 		[RAFT_LEASE_NOT_LEADER] = "not leader",
 		[RAFT_LEASE_NOT_READY] = "new leader",
 		[RAFT_LEASE_TRANSFERRING] = "transfer",

@@ -20,7 +20,7 @@
 
 /* The longest that requests wait for the work in progress to end before a handover. */
 #define LOOP_DRAIN_MAX_MS 250
-/* Before that, a node that leaves waits up to this long for open transactions. */
+/* Before the drain, a node that leaves waits up to this long for open transactions. */
 #define LOOP_GRACE_MAX_MS 3000
 
 struct loop;
@@ -110,7 +110,7 @@ void loop_read(struct loop *l, uint32_t group, struct core_read *read); /* answe
 typedef void loop_transferred(void *ctx, enum raft_refusal refused, const struct err *e);
 void loop_transfer(struct loop *l, uint32_t group, raft_id target, const char *by,
 		   loop_transferred *done, void *ctx);
-/* Answers the port `drain`. quiet false: it is not worth waiting for. */
+/* Answers the port `drain`. quiet false: long work is in progress, so it has not drained. */
 void loop_drained(struct loop *l, uint32_t group, uint64_t serial, bool quiet);
 /* A bit for each group that is being handed over, whose executor then keeps requests waiting. */
 uint64_t loop_handing_over(struct loop *l);

@@ -12,7 +12,7 @@ struct loop_snapshot {
 	raft_id peer;		       /* SENT_ONE */
 	struct raft_config config;     /* RECEIVED_ONE */
 	struct store_snapshot *pinned; /* PINNED */
-	int code;		       /* PINNED: the error if there is none */
+	int code;		       /* PINNED: the error if `pinned` is NULL */
 };
 
 /* In loop.c; any thread. */

@@ -182,11 +182,11 @@ void reconcile_next(const struct core_view *v, raft_id self, const struct member
 struct reconcile {
 	const struct loop_options *o;
 	struct loop *loop;
-	uint64_t version; /* the member list's, in the last round */
+	uint64_t version; /* of the member list in the last round */
 	struct member_row *rows;
 	size_t rows_n;
 	uint64_t peers_ms;		   /* when to look again at links to be closed; 0: none */
-	uint64_t configs[CORE_GROUPS_MAX]; /* index of each group's, in the last round */
+	uint64_t configs[CORE_GROUPS_MAX]; /* each group's configuration index in the last round */
 	/* The last logged step and refusal of each group. */
 	struct reconcile_step said[CORE_GROUPS_MAX];
 	enum raft_refusal refused[CORE_GROUPS_MAX];

@@ -45,7 +45,7 @@
 
 #include <stdatomic.h>
 
-#define REJOIN_VOTERS_MAX 32 /* in one answer */
+#define REJOIN_VOTERS_MAX 32 /* maximum number of voters named in one answer */
 
 struct rejoin {
 	const struct agent_conf *conf;

@@ -299,7 +299,7 @@ static void serve_waiting(struct executor *s)
 		}
 		if (done)
 			job_ready(job);
-		else if (sql && s->stalled_until_ms != 0) /* other nodes have the data */
+		else if (sql && s->stalled_until_ms != 0) /* fail now: another node can serve it */
 			job_fail(job, ERR_STALE,
 				 "the disk of node %s is full: it cannot apply the entries that "
 				 "this read needs; free some space in %s",
@@ -323,7 +323,8 @@ static void serve_waiting(struct executor *s)
 		job_list_init(&s->waiting);
 }
 
-/* To be tried again. Dropping needs disk space too, even if it frees much more. */
+/* Queues a namespace whose files could not be removed, for a retry. Dropping needs disk space too,
+ * even if it frees much more. */
 static void drop_later(struct executor *s, uint64_t ns)
 {
 	if (!ARRAY_GROW(s->drops, s->drops_n)) {

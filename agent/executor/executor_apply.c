@@ -95,7 +95,8 @@ static void settle(struct executor *s, uint64_t index, bool changed)
 		MARK(taken_back_batches_came_through_the_log);
 		s->taken_back = false;
 	}
-	if (large) /* the store could not restore it if SQLite rolled back */
+	/* Flush a large batch at once: the store could not reapply it if SQLite rolled back. */
+	if (large)
 		executor_flush_now(s);
 }
 

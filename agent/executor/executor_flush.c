@@ -17,7 +17,8 @@
 #include "common/clock.h"
 #include "common/mark.h"
 
-#define PAUSE_US 4000u	    /* or as long as a flush takes, if that is more */
+/* Minimum time between flushes while there are reads; a flush's duration if that is longer. */
+#define PAUSE_US 4000u
 #define READERS_US 1000000u /* after a read, more are expected for this long */
 #define HEAVY_US 1000000u   /* between commits of very many pages */
 #define BEHIND_US 10000u    /* how long committed changes may stay invisible */
@@ -60,7 +61,7 @@ bool executor_read_comes(struct executor *s, uint64_t now_us)
 	return since_us != 0 && since_us + BEHIND_US < now_us;
 }
 
-/* The shorter of the last two, since a single flush may be delayed by anything. */
+/* Estimates a flush's duration as the shorter of the last two, since any one may be an outlier. */
 static uint64_t cost_us(const struct executor *s)
 {
 	return s->costs_us[0] < s->costs_us[1] ? s->costs_us[0] : s->costs_us[1];
@@ -113,7 +114,8 @@ uint64_t executor_flush_if_due(struct executor *s)
 	uint64_t due = p.since_us + lazy_us(s, &p);
 	if ((s->unflushed_us != 0 || s->reads_wait) && due_us(s, &p) < due)
 		due = due_us(s, &p);
-	if (due < s->turn.until_us) /* a flush would take the writer from the turn's transaction */
+	/* A flush would take the writer connection from the large transaction that has the turn. */
+	if (due < s->turn.until_us)
 		due = s->turn.until_us;
 	if (!s->want_flush && p.rows < conf->flush_rows && now < due)
 		return due;

@@ -130,7 +130,8 @@ void executor_inspect_now(struct executor *s, struct executor_inspection *i)
 		if (i->kill && inspect_id(inspect_client(r)) == i->kill) {
 			r->status =
 				err_set(&r->err, ERR_CONFLICT, "an admin ended the transaction");
-			job->locked_until_ms = 1; /* it is not tried again */
+			/* expire its lock wait, so that it is not retried */
+			job->locked_until_ms = 1;
 			i->killed = true;
 		}
 		json_array_append_new(i->rows, inspect_waiting(r, job->ns, waited_ms));

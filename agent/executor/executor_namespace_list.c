@@ -38,13 +38,13 @@ static void gone(void *ctx, const struct namespace_list_row *row)
 	struct store *store = s->all->of[row->group]->store;
 	struct err e;
 
-	/* It was dropped long ago. */
+	/* The store has already recorded this drop. */
 	if (store_is_dropped(store, row->id))
 		return;
 	if (row->name[0])
 		log_info("store", "namespace %s was dropped", row->name);
-	/* Do it before group 0's own files record the drop: after a crash in between, this node
-	 * would not learn of it again. */
+	/* Mark the drop in the data group's store before group 0's files record it. In the other
+	 * order, a crash in between would make this node miss the drop. */
 	if (store_mark_dropped(store, row->id, &e) < 0)
 		log_warn("store", "cannot record yet that namespace %llu was dropped: %s",
 			 (unsigned long long)row->id, e.text);
@@ -78,8 +78,8 @@ static void load_namespace_list(struct executor *s)
 		rc = store_select(s->store, META_NS, NAMESPACE_LIST_SELECT, namespace_list_add, ctx,
 				  &e);
 	if (rc == 0)
-		/* Not SQLite's own counter: ids it assigned may be rolled back and assigned
-		 * again. */
+		/* Take the highest id from the rows, not from SQLite's counter: ids that it
+		 * assigned may be rolled back and assigned again. */
 		rc = namespace_list_set(s->all->namespace_list, rows, n, n > 0 ? rows[n - 1].id : 0,
 					s->applied, gone, s, &e);
 	free(rows);

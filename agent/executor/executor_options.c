@@ -9,7 +9,8 @@
 #define LOOK_US 20000u
 #define AGAIN_US 200000u
 #define ASK_MS 1000
-#define NO_LEADER UINT64_MAX /* as the answer; 0: there is none yet */
+/* Value of executor_options.answer if group 0 has no leader; 0 means no answer yet. */
+#define NO_LEADER UINT64_MAX
 
 void executor_options_init(struct executor *s)
 {
@@ -97,7 +98,8 @@ static void resolve_doubt(struct executor *s)
 	} else if (index != 0 && executor_applied(s->all->of[META_GROUP]) >= index) {
 		uint64_t version = atomic_load(&s->all->options_version);
 		o->doubts = o->asked = false;
-		/* A recovery from one survivor may have kept a mark and lost its version. */
+		/* After a recovery from one survivor, a data group may have a mark whose version
+		 * group 0 has lost. Do not wait for that version. */
 		if (o->marked > version)
 			o->marked = version;
 	}

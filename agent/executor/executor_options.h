@@ -35,7 +35,7 @@ struct executor_options {
 	uint64_t proposed, again_us; /* the last mark proposed, and when it may be repeated */
 	/* The request for group 0's commit index. The loop's strand sets `answer`. */
 	struct job question;
-	bool asked, outdated; /* outdated: the doubt is newer than the request */
+	bool asked, outdated; /* outdated: `doubts` was set again after the request was sent */
 	atomic_uint_fast64_t answer;
 	struct job_list waiting; /* ALTER and DROP NAMESPACE */
 };

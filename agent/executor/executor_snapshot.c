@@ -97,7 +97,8 @@ static void installed(struct executor *s, uint64_t index)
 		s->commit = index;
 	if (s->group == META_GROUP) {
 		executor_load_namespace_list(s);
-		users_ticket_switch(s->all->users); /* the other nodes were far ahead */
+		/* The other nodes were far ahead, so they already use any new ticket secret. */
+		users_ticket_switch(s->all->users);
 	}
 	executor_show_applied(s);
 	atomic_store(&s->flushed_shown, index);

@@ -59,7 +59,7 @@ struct executor_install {
 struct batch {
 	struct batch *next;
 	uint64_t index; /* 0: not proposed yet */
-	uint64_t first; /* the same, unless it has several entries */
+	uint64_t first; /* index of its first entry; equal to `index` unless it has several */
 	uint64_t term;
 	bool mark;
 	bool large;		/* it has several entries (executor_large.c) */
@@ -149,7 +149,8 @@ struct executor {
 	uint64_t stalled_until_ms; /* no disk space or memory: try again then; 0: all is well */
 	uint64_t unflushed_bytes;  /* of the entries that were applied from the log */
 	bool awaits_checkpoint;	   /* budget_awaits_checkpoint() */
-	uint64_t space_wait_us;	   /* no entry begins before: agent/store/run/budget.h */
+	/* No entry begins before this time, to save disk space (agent/store/run/budget.h). */
+	uint64_t space_wait_us;
 	bool fence; /* a barrier or large batch is in progress: nothing new until it is applied */
 	/* Last check for late jobs (executor_late.c); 0: there are none to check. */
 	uint64_t late_ms;
@@ -168,7 +169,7 @@ struct executor {
 	uint64_t sweep_ms;	   /* when the deadlines of `waiting` were last checked */
 	bool want_flush;     /* flush as soon as nothing is in progress; no new batch until then */
 	bool reads_wait;     /* some of `waiting` wait only for a flush */
-	bool snapshots_wait; /* … or for a checkpoint */
+	bool snapshots_wait; /* some of `waiting` wait only for a checkpoint */
 	/* Any thread: since when committed changes are not flushed; 0: all are. */
 	atomic_uint_fast64_t unflushed_us;
 	atomic_uint_fast64_t read_us; /* any thread: time of the last read */
@@ -176,7 +177,8 @@ struct executor {
 	uint64_t held_us;	      /* since when a flush prevents new batches; 0: it does not */
 	uint64_t costs_us[2];	      /* how long the last two flushes blocked everything else */
 	bool want_pin;		      /* a copy of the state was requested */
-	uint64_t pin_until_ms; /* then batches in progress are rolled back for it; 0: not waiting */
+	/* When to roll back the batches in progress to allow that copy; 0: no copy is waiting. */
+	uint64_t pin_until_ms;
 	/* The log was restarted after a snapshot, which contains the next entries. */
 	bool awaits_snapshot;
 	struct executor_install *install; /* to be installed, or tried again; NULL: none */
@@ -210,7 +212,7 @@ struct executor {
 	atomic_uint digests_begun;	 /* number in progress */
 	atomic_uint_fast64_t damaged_at; /* the last barrier whose digest met a damaged file */
 	char *comparison;		 /* guarded by digest_lock */
-	struct digest_work *digesting;	 /* those without a thread, oldest first */
+	struct digest_work *digesting;	 /* digests computed without a thread, oldest first */
 };
 
 /* executor_write.c */

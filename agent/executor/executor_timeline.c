@@ -46,7 +46,8 @@ static uint64_t search_log(struct executor *s, uint64_t age_us)
 			if (found)
 				return index;
 		}
-		/* Half of what is left, because the first entries of a log hold no writes. */
+		/* Step back at most half of the remaining log, because its first entries hold no
+		 * writes. */
 		uint64_t half = (index - log.first_index) / 2 + 1;
 		step = step < half ? step : half;
 		index -= step;

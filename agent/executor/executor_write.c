@@ -377,7 +377,8 @@ static void execute(struct executor *s, struct job_list *jobs)
 			job_fail_err(list[i], &e);
 		}
 		free(b);
-		executor_apply_committed(s); /* before the next batch: what was taken back */
+		/* Reapply the committed entries that were rolled back, before the next batch. */
+		executor_apply_committed(s);
 		return;
 	}
 	bool wrote = s->payload.len > 0;

@@ -42,8 +42,8 @@ struct announcement {
 	struct incarnation incarnation;
 	uint64_t founder;	      /* identity_founder; sent among the settings unless it is 0 */
 	uint64_t libraries;	      /* libraries_fingerprint; sent in the same way */
-	struct sqlite_library sqlite; /* the same */
-	struct announced_fitness fitness; /* the same, if it has a wait_ms */
+	struct sqlite_library sqlite; /* sent in the same way */
+	struct announced_fitness fitness; /* sent in the same way if wait_ms is not 0 */
 	bool stranger;			  /* not sent: the receiver's identity_is_stranger */
 };
 

@@ -30,7 +30,8 @@
 #include "common/proto/incarnation.h"
 
 #define IDENTITY_SELECT "SELECT value FROM secrets WHERE name = 'incarnation'"
-#define IDENTITY_BYTES_MAX (32 + 10 * (CONF_NODES_MAX + 1)) /* of the row */
+/* Maximum size of the incarnation's row in group 0. */
+#define IDENTITY_BYTES_MAX (32 + 10 * (CONF_NODES_MAX + 1))
 
 struct identity;
 struct rd;

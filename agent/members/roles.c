@@ -44,7 +44,7 @@ static const unsigned methods[] = {
 	[RPC_PREPARE] = NODE,
 	[RPC_OBSERVE] = READER,
 	[RPC_CHUNK] = READER | NODE,
-	[RPC_BACKUP] = READER | NODE, /* all but its status is for admins */
+	[RPC_BACKUP] = READER | NODE, /* every op except "status" needs an admin */
 	[RPC_HEALTH] = READER | PROXY,
 };
 

@@ -76,7 +76,7 @@ static json_t *usable_values(struct settings *s)
 		return json_incref(s->stored);
 	log_warn("main", "ignoring cluster settings that conflict with agent.ini: %s", e.text);
 	json_t *usable = json_object();
-	/* Twice, because a value may be valid only with a later one. */
+	/* Two passes, because a value may be valid only together with one that is added later. */
 	for (int pass = 0; pass < 2; pass++) {
 		json_object_clear(s->ignored);
 		json_object_foreach(s->stored, name, value)
@@ -100,7 +100,8 @@ static void note_chosen(struct settings *s, const json_t *usable)
 		      {"limits.answer_mb", CONF_CHOSEN_ANSWER_MB},
 		      {"limits.statement_ms", CONF_CHOSEN_STATEMENT_MS},
 		      {"transactions.total_ms", CONF_CHOSEN_TOTAL_MS}};
-	unsigned chosen = 0, fixed = s->started ? CONF_CHOSEN_ANSWER_MB : 0; /* until a restart */
+	/* The bits in `fixed` keep their value until a restart. */
+	unsigned chosen = 0, fixed = s->started ? CONF_CHOSEN_ANSWER_MB : 0;
 
 	for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++)
 		if (json_object_get(s->overrides, limits[i].name) ||

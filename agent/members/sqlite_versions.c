@@ -13,7 +13,7 @@
 struct member_version {
 	uint32_t id;
 	struct sqlite_library recorded; /* in group 0 */
-	struct sqlite_library latest;	/* the same, or a later announcement by the member */
+	struct sqlite_library latest;	/* `recorded`, or a later announcement by the member */
 };
 
 struct used {

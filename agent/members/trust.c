@@ -19,13 +19,15 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define TURNED_AWAY_MS 10000 /* how often it is logged: a refused node retries every second */
+/* Minimum time between log lines about rejected nodes or users; a node retries every second. */
+#define TURNED_AWAY_MS 10000
 /* Renews a day before the warning is due, so that nobody is warned of an automatic renewal. */
 #define RENEW_DAYS (CERT_WARN_DAYS + 1)
 #define WARN_MS 3600000
-#define RETRY_MS 10000	   /* between attempts to renew */
-#define READERS 4	   /* threads for links; all but one may be busy with what they have read */
-#define WRONG_KEY_MS 15000 /* how long it stays a problem after the last attempt */
+#define RETRY_MS 10000 /* between attempts to renew */
+#define READERS 4      /* threads for links; all but one may be busy with what they have read */
+/* How long a wrong key is reported as a problem after the last attempt to connect with it. */
+#define WRONG_KEY_MS 15000
 #define FILES 4
 
 struct trust {

@@ -44,7 +44,7 @@
 
 #include <jansson.h>
 
-#define USERS_MAX 4096 /* each for users and for grants */
+#define USERS_MAX 4096 /* maximum number of users, and of grants */
 #define USERS_EVERYWHERE "*"
 #define LOGIN_PASSWORD_MAX 256
 #define LOGIN_SECRET_BYTES (1 + 20 + 32 + 128) /* version, SHA1, SHA256, Argon2id's text */

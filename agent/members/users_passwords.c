@@ -236,7 +236,7 @@ int login_hash_take(const char *text, struct login_secret *ret_secret, struct er
 	else if (sodium_base642bin(secret.bytes, sizeof secret.bytes, text, strlen(text), NULL,
 				   &secret.n, NULL, sodium_base64_VARIANT_ORIGINAL))
 		secret.n = 0;
-	if (secret.n == SECOND_AT) /* the lineage is not taken over */
+	if (secret.n == SECOND_AT) /* drop the lineage from the other cluster */
 		secret.n = LOGIN_SECRET_BYTES;
 	bool sound = users_take_secret(&row, slice_of(secret.bytes, secret.n)) &&
 		     !are_of_two_plugins(secret.bytes, secret.bytes + SECOND_AT);
@@ -307,7 +307,8 @@ int login_secret_change(const struct login_secret *old, const struct login_chang
 	users_take_secret(next, slice_of(given->bytes, given->n));
 	bool same = users_take_secret(before, slice_of(old->bytes, old->n)) &&
 		    has_same_primary(before, next, c->password);
-	/* An imported hash is replaced, since it restricts the clients. */
+	/* For an unchanged password, keep the old hash unless it was imported: an imported hash
+	 * works with only one authentication plugin. */
 	const uint8_t *primary = same && !before->passwords[0].imported ? old->bytes : given->bytes;
 	const uint8_t *second = c->retains	  ? old->bytes
 				: !c->given	  ? NULL

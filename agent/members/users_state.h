@@ -47,7 +47,8 @@ struct users {
 	struct users_content now, next;
 	uint8_t previous_token_key[LOGIN_TOKEN_KEY_BYTES];
 	uint64_t token_key_replaced_ms; /* 0: never */
-	bool seals_previous;		/* for at most USERS_TICKETS_SWITCH_MS */
+	/* Tickets are still sealed with the previous key, for at most USERS_TICKETS_SWITCH_MS. */
+	bool seals_previous;
 	uint8_t key[crypto_generichash_KEYBYTES];
 };
 

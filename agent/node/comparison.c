@@ -34,7 +34,8 @@ struct comparison_round {
 	struct comparison *c;
 	struct client *client;
 	uint64_t term;
-	uint64_t patience_ms;		       /* with a member that is unreachable or lags */
+	/* How long to wait for a member that is unreachable or lags. */
+	uint64_t patience_ms;
 	struct namespace_list_row *namespaces; /* before the first barrier */
 	size_t namespaces_n, n;
 	struct member_row members[CLIENT_NODES_MAX];
@@ -238,7 +239,7 @@ static bool is_due(struct service *svc)
 	uint64_t at_ms = json_field_count(last, "at_us") / 1000, now_ms = clock_wall_us() / 1000;
 	uint64_t rest_ms = REST_FACTOR * json_field_count(last, "took_ms");
 
-	/* Also with the schedule turned off, or a finding could never be cleared. */
+	/* Repeat after a finding even if the schedule is off, or it could never be cleared. */
 	if (json_object_size(json_object_get(last, "diverged")))
 		wait_ms = least(wait_ms, MINUTE_MS + rest_ms);
 	else if (atomic_load(&svc->comparison_wanted))

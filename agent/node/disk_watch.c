@@ -18,9 +18,12 @@
 /* Slightly above the lower limit, so that the state does not change all the time. */
 #define LOW_OVER_BYTES (DISK_LOW_BYTES + DISK_LOW_BYTES / 4)
 #define SCARCE_BYTES (INT64_C(256) << 20)
-#define PLENTY_BYTES (INT64_C(2) << 30) /* one measurement a second is enough */
-#define RETURN_MS 1000			/* to return log and WALs, before the reserve is used */
-#define RESERVE_AGAIN_MS 600000		/* after a failure to make it despite free space */
+/* With this much space, one measurement a second is enough. */
+#define PLENTY_BYTES (INT64_C(2) << 30)
+/* Time allowed for freeing log and WAL space before the reserve file is deleted. */
+#define RETURN_MS 1000
+/* Retry interval after the reserve file could not be created despite free space. */
+#define RESERVE_AGAIN_MS 600000
 
 /* Limits that depend on the disk's size, which may change. scarce_bytes and tight_bytes are
  * thresholds of usable space (disk_watch.h). */
@@ -99,7 +102,7 @@ static int64_t usable_of(const struct disk_budget *b, int64_t left)
 	return left - b->stop_bytes - b->log_bytes - b->owed_bytes;
 }
 
-/* Also follows a change of its size. The node works without it. */
+/* Creates the reserve file, or resizes it if its limit has changed. The node works without it. */
 static void keep_reserve(struct disk_watcher *w, const struct disk_limits *l, int64_t usable)
 {
 	const char *dir = w->service->conf->data;

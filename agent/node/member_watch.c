@@ -88,7 +88,7 @@ static bool has_source(const struct watch_round *r, uint32_t replica)
 	for (size_t i = 0; i < r->neighbours_n; i++) {
 		const struct peer_state *peer = peer_of(r, r->neighbours[i].id);
 		if (peer && peer->heard_ms >= HEARD_MS)
-			continue; /* its list is outdated */
+			continue; /* this silent peer's list of replicas is outdated */
 		for (size_t k = 0; k < CONF_NODES_MAX; k++)
 			if (r->neighbours[i].replicas[k] == replica)
 				return true;

@@ -8,7 +8,8 @@ static uint64_t promise_end_ms(uint64_t now_ms, uint32_t lease_ms)
 	return lease_ms ? now_ms + lease_ms + 1 : now_ms;
 }
 
-/* Changes the record on disk, unless it would no longer cover an earlier promise. */
+/* Sets the lease length to be stored on disk, unless a restart would then wait too briefly to honor
+ * an earlier promise. */
 static void record(struct raft *r, uint64_t now_ms, uint32_t lease_ms)
 {
 	struct raft_promise *p = &r->promise;

@@ -113,8 +113,8 @@ static void accepted(const struct raft *r, struct raft_peer *p, const struct raf
 		p->next = m->prev_index + 1;
 }
 
-/* 3.5, last paragraphs: skip whole terms in which the logs must differ. Each entry above the floor
- * has a term that one of the two logs cannot have there. */
+/* Handles a rejected append. Skips whole terms in which the logs must differ (3.5, last
+ * paragraphs): no entry after the hint, or with a term above the hint's, can match. */
 static void refused(const struct raft *r, struct raft_peer *p, const struct raft_message *m)
 {
 	uint64_t next = raft_runs_floor(&r->log, m->hint_index, m->hint_term) + 1;

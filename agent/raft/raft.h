@@ -44,7 +44,7 @@
 #include <stdint.h>
 
 #define RAFT_PEERS_MAX 9	/* members of a configuration, this node included */
-#define RAFT_MESSAGES_MAX 64	/* messages one step can bring forth */
+#define RAFT_MESSAGES_MAX 64	/* messages that one step can produce */
 #define RAFT_READS_MAX 8	/* read ids under way at once; the caller batches reads under one */
 #define RAFT_APPEND_RUNS_MAX 16 /* changes of term inside one append message */
 #define RAFT_INFLIGHT_MAX 64	/* appends on their way to one peer */

@@ -45,14 +45,14 @@ struct raft_peer {
 
 	/* Leader. */
 	enum raft_peer_state state;
-	bool paused;	      /* PROBE: waiting for an answer or the next heartbeat */
-	bool heartbeat_due;   /* send an empty append at the end of this step */
-	uint64_t match;	      /* up to here its log is durable and matches ours */
-	uint64_t since_round; /* answers to earlier rounds come from before it lost its disk */
-	uint64_t forgot;      /* identifies its process that last reported a lost disk; 0: none */
-	uint64_t match_round; /* the round when match was last raised */
-	uint64_t next;	      /* the first entry not yet sent */
-	uint64_t round;	      /* the newest round it answered */
+	bool paused;		 /* PROBE: waiting for an answer or the next heartbeat */
+	bool heartbeat_due;	 /* send an empty append at the end of this step */
+	uint64_t match;		 /* up to here its log is durable and matches ours */
+	uint64_t since_round;	 /* answers to earlier rounds come from before it lost its disk */
+	uint64_t forgot;	 /* id of its process that last reported a lost disk; 0: none */
+	uint64_t match_round;	 /* the round when match was last raised */
+	uint64_t next;		 /* the first entry not yet sent */
+	uint64_t round;		 /* the newest round it answered */
 	uint64_t lease_until_ms; /* the latest that it has granted */
 	uint64_t heard_ms;
 	uint64_t progress_ms; /* when match rose, or the first unanswered append left */
@@ -112,9 +112,9 @@ struct raft_promise {
 	uint64_t term;		   /* of the leader to which it was made */
 	uint64_t granted_ms;	   /* the latest lease_until_ms, on that leader's clock */
 	uint64_t end_ms;	   /* on this node's clock */
-	uint64_t inherited_end_ms; /* of what an earlier process may have promised */
+	uint64_t inherited_end_ms; /* end of any promise made before the last restart */
 	uint32_t recorded_ms;	   /* the newest raft_update.promise_ms */
-	uint32_t durable_ms;	   /* the least that a restart could find */
+	uint32_t durable_ms;	   /* the lowest promise_ms that may be on disk */
 	uint64_t persist_id;	   /* the update that carried recorded_ms */
 };
 

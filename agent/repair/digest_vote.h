@@ -20,7 +20,7 @@ struct digest_vote {
 	bool missing;	 /* it was not compared in some group */
 	bool damaged;	 /* it cannot read one of its databases */
 	/* Results: */
-	unsigned differences;		   /* number of namespaces */
+	unsigned differences;		   /* number of namespaces that differ */
 	char namespace[SQL_NAMESPACE_MAX]; /* the first of them */
 };
 
@@ -38,13 +38,13 @@ bool digest_vote_is_decided(const struct digest_vote *votes, size_t n);
 /* What the responses so far say about one member's copy of one namespace. */
 struct digest_verdict {
 	bool confirmed; /* it agrees with the reference */
-	bool unanimous; /* and with every voter */
+	bool unanimous; /* it agrees with every voter too */
 	bool outvoted;	/* there is a reference, and it differs */
 	bool proven;	/* it and a majority with the reference have agreed before (crosscheck.h) */
 	bool disputed;	/* some voter differs from it */
 	unsigned same;	/* a bit for each voter that agrees with it */
 };
-#define DIGEST_JUDGED_MAX 16 /* members */
+#define DIGEST_JUDGED_MAX 16 /* maximum number of members in one vote */
 /* votes[self] must have a digest of that namespace. */
 struct digest_verdict digest_vote_judge(const struct digest_vote *votes, size_t n, size_t self,
 					const char *namespace);

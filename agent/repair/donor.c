@@ -31,7 +31,8 @@ static int check_copy(struct store *store, uint64_t ns, bool forced, struct err 
 	return 0;
 }
 
-/* The other node may have a file nevertheless, from a write that was never committed. */
+/* The requesting node may have a file for an unwritten namespace, from a write that was never
+ * committed. */
 static bool is_unwritten(struct store *store, uint64_t ns)
 {
 	struct copy_status c;

@@ -77,7 +77,7 @@ int snapshot_place_find(const struct snapshot_home *h, uint32_t group, char *ret
 	group_path(h, group, best, ret_dir, size);
 	if (rc == 0 && f.n == 0)
 		rc = d->make_dir(d->ctx, ret_dir, e);
-	/* Also if it exists: a killed process may have left its name only in the cache. */
+	/* Sync even if the directory existed: a killed process may have created it unsynced. */
 	return rc ? rc : d->sync_dir(d->ctx, h->conf->data, e);
 }
 

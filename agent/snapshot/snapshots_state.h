@@ -59,7 +59,7 @@ struct snapshot_fetch {
 
 /* A complete snapshot that was reported to the core. Guarded by the lock. */
 struct placing {
-	bool wanted; /* and not yet passed to the executor */
+	bool wanted; /* the core wants it, and it was not passed to the executor yet */
 	char dir[SINK_PATH_MAX];
 	struct manifest m;
 };

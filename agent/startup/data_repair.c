@@ -33,7 +33,7 @@ static struct {
 	char **argv;
 	bool has_moved;		   /* this process has begun with step 3 */
 	atomic_flag restarting;	   /* one thread does step 1 */
-	atomic_bool wants_restart; /* of the watching thread */
+	atomic_bool wants_restart; /* asks the watching thread to do the restart */
 } self = {.restarting = ATOMIC_FLAG_INIT};
 
 static void path_of(const struct agent_conf *conf, const char *name, char ret_path[PATH_SIZE])
@@ -256,8 +256,8 @@ int data_repair_after_failed_start(const struct err *why, struct err *e)
 
 /* --- while the node runs --- */
 
-/* The node has reported its problem before it asks, so of two damaged nodes at least one sees the
- * other's. */
+/* Handles an unusable_request. A node reports its damage before it asks the others about a repair,
+ * so of two damaged nodes at least one sees that the other is damaged. */
 static void serve_request(struct node *node, const struct err *why, struct err *last)
 {
 	struct err e;

@@ -19,7 +19,7 @@
 #define A_GROUP 9u
 #define A_READER 4u	   /* two namespaces, each a database and its WAL */
 #define A_LOOP 2u	   /* per MySQL loop, besides its reader; OWN includes the first loop */
-#define PROCESSORS_MAX 32u /* that get threads by default */
+#define PROCESSORS_MAX 32u /* default thread counts use at most this many processors */
 #define DATABASES_LEAST 32u
 #define CLIENTS_LEAST 32u
 #define DATABASES_MOST 65536u

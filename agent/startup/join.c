@@ -278,7 +278,7 @@ static int prepare_certificate(struct joining *j, struct err *e)
 	struct cert_info info = {0};
 	char path[CONF_PATH_MAX + 32];
 
-	/* Until the node has a name. */
+	/* "joining" is a placeholder until the node has a name. */
 	j->wish = (struct cert_request){.kind = LINK_NODE, .name = "joining"};
 	snprintf(path, sizeof path, "%s/node.key", j->dir);
 	int rc = key_load(path, secret, j->wish.key, e);

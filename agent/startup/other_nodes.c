@@ -28,7 +28,7 @@ struct other {
 	struct rpc_conn *conn;
 	atomic_bool done; /* then the fields below are set */
 	json_t *status;	  /* NULL: none */
-	struct err why;	  /* there is none */
+	struct err why;	  /* why `status` is NULL */
 };
 
 struct others {

@@ -19,12 +19,12 @@
 
 enum repair_check {
 	REPAIR_POSSIBLE,       /* only whether there are enough voters; needs no status */
-	REPAIR_AFTER_HANDOVER, /* all except the leaders, since this node may still lead */
+	REPAIR_AFTER_HANDOVER, /* all checks but those of leaders: this node may still lead */
 	REPAIR_NOW,
 };
 
 struct repair_scene {
-	bool is_replica;      /* this node */
+	bool is_replica;      /* this node is a replica */
 	uint64_t incarnation; /* its id; 0: none */
 	uint32_t groups_n;
 	unsigned voters_n; /* with this node, if it is one */

@@ -133,7 +133,8 @@ static int query(struct replay_session *s, const char *sql, struct err *e)
 
 static int use_repository(struct replay_session *s, struct rd *rd, struct err *e)
 {
-	/* It may take hours, with every namespace of a group open. */
+	/* A repository request may take hours and opens every namespace of a group. So die with the
+	 * parent process, and raise the descriptor limit. */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	descriptors_raise_limit();
 	int rc = offline_serve(rd_take(rd, rd_left(rd)), &s->body, e);

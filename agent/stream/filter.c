@@ -202,7 +202,7 @@ static enum filter_outcome take_text(void *tables, struct slice sql, struct buf 
 	return filter_text(tables, sql, own, ret_sql);
 }
 
-/* Only writers need the client. */
+/* Omits the client id: only nodes that accept writes need it, to detect retries. */
 static uint64_t no_client(void *tables, uint64_t client)
 {
 	(void)tables, (void)client;

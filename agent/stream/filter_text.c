@@ -19,7 +19,7 @@ static bool is_listed(const void *tables, struct slice name)
 	return filter_has_table(tables, name);
 }
 
-/* SQLite's own tables have rows for each of the others. */
+/* Whether the statement changes SQLite's internal tables, which have rows for every user table. */
 static bool writes_catalog(const struct logged_sql *s)
 {
 	return s->verb == VERB_REDEFINE || s->verb == VERB_RENAME_INDEX ||

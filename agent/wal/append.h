@@ -23,7 +23,7 @@ struct wal_appender {
 	uint8_t *memory;    /* NULL: all goes through the cache */
 	uint64_t known_end; /* `memory` holds the partial page that ends at this file offset */
 	bool past;	    /* the file's writes go past the cache now */
-	unsigned cached_n;  /* so many more appends go through the cache */
+	unsigned cached_n;  /* number of further appends that go through the cache */
 };
 
 /* false: no memory. */

@@ -119,7 +119,7 @@ static int enter_segment(struct wal_reading *r, struct segment *s, struct err *e
 	r->seed = segment_seed(s->id);
 	wal_segment_path(r->w, s->sequence, path);
 	int rc = r->w->disk->open(r->w->disk->ctx, path, DISK_READ, &r->file, e);
-	/* ERR_NOT_FOUND would mean that the entry was compacted. */
+	/* The caller would take ERR_NOT_FOUND to mean that the entry was compacted. */
 	return rc == ERR_NOT_FOUND ? err_set(e, ERR_CORRUPT, "%s has been removed", path) : rc;
 }
 

@@ -258,8 +258,9 @@ int wal_roll(struct wal *w, const struct segment *prev, struct err *e)
 		rc = sync_file(w, e);
 	if (rc == 0)
 		rc = name_segment(w, s->sequence, e);
-	/* Only now, because the previous segment may be deleted once it is no longer the last.
-	 * After an error the log has failed, and only wal_free uses the list. */
+	/* Add the segment to the list only now, because the previous one may be deleted once it is
+	 * no longer the last. After an error the log has failed, and only wal_free uses the
+	 * list. */
 	wal_lock(w);
 	w->segments[w->segments_n++] = s;
 	w->deletable = rc == 0;

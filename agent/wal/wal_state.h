@@ -77,7 +77,7 @@ struct wal {
 
 	struct wal_group *groups[WAL_GROUPS_MAX];
 	unsigned groups_n;
-	uint64_t state_bytes; /* of the STATE frames of as many groups as possible */
+	uint64_t state_bytes; /* size of all STATE frames if there were WAL_GROUPS_MAX groups */
 	uint64_t tail_bytes;
 	uint64_t order;
 
@@ -102,7 +102,7 @@ struct wal {
 	uint64_t syncs;
 	uint64_t written_bytes;
 	uint32_t sync_us[WAL_SYNC_SAMPLES];
-	uint64_t synced_ms[WAL_SYNC_SAMPLES]; /* when each of them ended */
+	uint64_t synced_ms[WAL_SYNC_SAMPLES]; /* when each sync in sync_us ended */
 	uint64_t torn_bytes;
 	uint64_t recovered_ms;
 

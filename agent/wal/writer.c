@@ -203,7 +203,8 @@ void wal_writer_stop(struct wal_writer *wr)
 	strand_stop(&wr->appends);
 	atomic_store(&wr->kicked, true);
 	append(wr);
-	/* Only now, because the last sync may have needed the segment that is being created. */
+	/* Stop the reserve thread only now: the last sync may have needed the segment that it was
+	 * creating. */
 	atomic_store(&wr->wal->quitting, true);
 	stop_reserve(wr);
 	atomic_store(&wr->wal->quitting, false);

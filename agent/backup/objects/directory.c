@@ -81,7 +81,8 @@ static int make_parents(int at, const char *name)
 	return 0;
 }
 
-/* All of them, because another writer may have created one and not synced it yet. */
+/* Syncs every parent directory, because another writer may have created one without syncing it
+ * yet. */
 static int sync_parents(int root, const char *name)
 {
 	char path[OBJECTS_NAME_MAX];

@@ -93,7 +93,8 @@ static int discard(struct objects *o, const char *name, struct err *e)
 		return remove_object(o, name, e);
 	if (remove_version(s, name, version))
 		return 0;
-	/* Servers disagree on the error for a locked version. If this works, it was no outage. */
+	/* Servers disagree on the error for a locked version. If a plain delete works, the failure
+	 * was no outage, so stop trying to delete versions. */
 	int rc = remove_object(o, name, e);
 	s->keeps_versions = rc == 0;
 	return rc;

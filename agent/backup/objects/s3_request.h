@@ -19,7 +19,7 @@ struct s3 {
 	struct s3_http *http;
 	const atomic_bool *stop;
 	atomic_llong skew_s;	    /* the server's clock minus ours */
-	atomic_bool keeps_versions; /* the server has refused to delete one */
+	atomic_bool keeps_versions; /* the server has refused to delete an object version */
 };
 
 struct s3_request {
@@ -27,12 +27,12 @@ struct s3_request {
 	const char *verb;   /* for messages */
 	const char *name;   /* of the object, or the prefix of a listing */
 	const char *query;  /* may be NULL */
-	const char *header; /* one more, or NULL */
+	const char *header; /* an additional header, or NULL */
 	struct slice body;
 	struct buf *response; /* may be NULL */
 	bool of_bucket;	      /* `name` is not part of the path */
-	const char *end_tag;  /* that a complete response has, or NULL */
-	char *version;	      /* receives the object's, in S3_VERSION_MAX bytes; may be NULL */
+	const char *end_tag;  /* XML tag that a complete response must contain, or NULL */
+	char *version;	      /* receives the version id (S3_VERSION_MAX bytes); may be NULL */
 };
 
 /* Also ERR_EXISTS: a precondition failed, and ERR_UNSUPPORTED: the server lacks a feature. */

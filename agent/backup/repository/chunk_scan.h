@@ -20,7 +20,8 @@ struct chunk_ref {
 };
 
 struct chunk_scan {
-	struct inventory_volumes *volumes; /* the scan adds those that it finds; files need none */
+	/* Receives the volumes that the scan finds. May be NULL when only files are scanned. */
+	struct inventory_volumes *volumes;
 	int (*take)(void *ctx, const struct chunk_ref *batch, size_t n, struct err *e);
 	void *ctx;
 	size_t n;

@@ -8,7 +8,8 @@
 
 #define CACHE_KIB 65536
 #define STATEMENTS_MAX 256
-#define SAVE_BYTES (32u << 20) /* of entries, which the store keeps in memory until a flush */
+/* Flush after this many bytes of entries, since the store keeps them in memory until then. */
+#define SAVE_BYTES (32u << 20)
 
 static bool is_wanted(const struct scratch_group *g, uint64_t ns)
 {

@@ -14,7 +14,8 @@
 #include "agent/backup/repository/chunk_scan.h"
 #include "agent/backup/repository/repository.h"
 
-void stored_chunks_name(const struct chunk_ref *c, char *ret_name); /* OBJECTS_NAME_MAX */
+/* The name takes up to OBJECTS_NAME_MAX bytes. */
+void stored_chunks_name(const struct chunk_ref *c, char *ret_name);
 /* Reads and checks a chunk; errors as repository_get. */
 int stored_chunks_get(struct repository *r, const struct chunk_ref *c, struct buf *data,
 		      struct err *e);

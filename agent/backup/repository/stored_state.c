@@ -9,7 +9,7 @@
 #define COPY "state-copy"
 #define LOAD_TRIES 8 /* the writer may replace the state while it is being looked for */
 #define LOAD_PAUSE_US 20000
-#define DELETE_MAX 4 /* old states at each save */
+#define DELETE_MAX 4 /* old states that one save deletes at most */
 
 struct state_listing {
 	struct state_version newest, some[DELETE_MAX];
