@@ -14,8 +14,8 @@
 int http_daemon_start(struct http_server *s, struct err *e);
 /* Called regularly: loads a certificate that has changed. */
 void http_daemon_look(struct http_server *s);
-/* The first stops accepting connections. The second ends all of them; none may be suspended
- * then. */
+/* http_daemon_quiesce() stops accepting connections. http_daemon_stop() closes all connections;
+ * none may be suspended then. */
 void http_daemon_quiesce(struct http_server *s);
 void http_daemon_stop(struct http_server *s);
 struct http_server *http_daemon_server(const struct http_daemon *d);

@@ -18,7 +18,7 @@
 #include "agent/http/exchange.h"
 
 int http_direct_start(struct http_server *s, struct err *e);
-/* As those of daemon.h. */
+/* Like http_daemon_quiesce() and http_daemon_stop(). */
 void http_direct_quiesce(struct http_direct *all);
 void http_direct_stop(struct http_direct *all);
 /* exchange_header and exchange_resume for its connections. */

@@ -487,7 +487,7 @@ void http_drop_slow(struct http_server *s)
 		if (clock_elapsed(atomic_load(&c->since_ms), now_ms) <= most)
 			continue;
 		shutdown(c->fd, SHUT_RDWR);
-		http_conn_enter(c, HTTP_RUNNING); /* so that it is logged once */
+		http_conn_enter(c, HTTP_RUNNING); /* no time limit, so it is logged only once */
 		atomic_fetch_add(&s->dropped, 1);
 		if (phase == HTTP_ANSWERING && log_allowed(&limit, &left_out))
 			log_warn("http",

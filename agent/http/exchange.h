@@ -41,7 +41,7 @@ struct http_conn {
 	int fd;
 	bool anonymous;	   /* needs no login if its requests look local (login.c) */
 	bool unread;	   /* the answer was sent before the body was read */
-	atomic_bool ended; /* by an admin: send nothing more */
+	atomic_bool ended; /* the session was killed: send nothing more */
 	atomic_bool *stop; /* NULL, or set soon after `ended`; guarded by the server's lock */
 	atomic_int phase;
 	atomic_uint_fast64_t since_ms;
@@ -74,7 +74,7 @@ struct exchange {
 	/* Queue of passwords to check (login.c). */
 	struct exchange *next_check;
 	char name[LINK_NAME_MAX];
-	char account[ACCOUNT_MAX]; /* of that name, for the client's address; "": none */
+	char account[ACCOUNT_MAX]; /* matches `name` and the client's address; "": none */
 	char password[LOGIN_PASSWORD_MAX + 1];
 	int check_rc;
 	/* The answer. */

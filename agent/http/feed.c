@@ -60,7 +60,7 @@ static int put_line(void *ctx, const struct change_line *l, struct err *e)
 
 	if (l->entry->index == f->skip_seq && l->n <= f->skip_n)
 		return 0;
-	/* Agents that have this feature understand ids with points. */
+	/* Only agents with this feature understand event ids of the form "index.n". */
 	bool within = !l->final && local_feature_on(f->server->service, FEATURE_ANNOUNCED);
 	if (within)
 		buf_printf(&f->out, "id: %" PRIu64 ".%" PRIu64 "\n", l->entry->index, l->n);

@@ -145,7 +145,7 @@ static bool pass_on(struct job *job, int status, const char *text)
 	    atomic_load(job->service->stopping) ||
 	    !(undone || (status == ERR_UNKNOWN_OUTCOME && job->sql.sequence)))
 		return false;
-	if (job->call) /* it could not fetch the parts of another node's result */
+	if (job->call) /* an RPC client could not fetch the rest of a stream from another node */
 		job->sql.flags &= ~(SQL_STREAM | SQL_STREAM_EARLY);
 	way(job->service, job, status, text);
 	return true;

@@ -282,8 +282,8 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 	struct err e;
 	char namespace[SQL_NAMESPACE_MAX];
 
-	/* Not job->sql, unless it names the user's own tables: for CREATE NAMESPACE and the like,
-	 * this node has rewritten it. */
+	/* Forward the original request, because this node has changed job->sql for CREATE NAMESPACE
+	 * and the like. The exception is a request rewritten to name the user's per-user tables. */
 	if (job->rewritten)
 		q = job->sql;
 	else if (!sql_request_decode(job_body(job), &q))

@@ -43,7 +43,7 @@ static void caught_up(struct job *job)
 	job->next = JOB_TO_POOL;
 	if (same_namespace && defined <= job->sql.schema) {
 		job->sql.schema = job->index;
-		job_fail(job, ERR_UNKNOWN_OUTCOME, UNKNOWN_TEXT); /* which forwards it */
+		job_fail(job, ERR_UNKNOWN_OUTCOME, UNKNOWN_TEXT); /* forwards the job again */
 	} else if (!same_namespace || !changed) {
 		give_up(job, NULL);
 	} else if (defined > job->index) {

@@ -19,7 +19,8 @@
 
 #include "agent/executor/job.h"
 
-/* `index` is that of the refusal, in the job's group. */
+/* Resolves an ERR_OUTDATED refusal as described above. `index` is the refusal's log index in the
+ * job's group. */
 void outdated_settle(struct job *take_job, uint64_t index);
 
 /* Checks a request that is being routed to job->ns. If it was planned for an earlier namespace of

@@ -612,7 +612,7 @@ static bool reads_system(struct slice sql)
 {
 	size_t at = 0;
 
-	/* Most queries lack the word, and need no lexing. */
+	/* Most queries do not contain "system", and need no lexing. */
 	while (at < sql.n &&
 	       ((sql.p[at] | 0x20) != 'y' || !slice_begins_nocase(slice_from(sql, at), "ystem")))
 		at++;

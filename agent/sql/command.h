@@ -99,8 +99,8 @@ struct command {
 	bool has_role;
 	enum link_role role;		   /* 0: none */
 	char namespace[SQL_NAMESPACE_MAX]; /* GRANT, REVOKE; "*": everywhere */
-	char place[PRIVILEGES_PLACE_MAX];  /* that, with the table if there is one */
-	bool has_privileges;		   /* the statement lists some, instead of a role */
+	char place[PRIVILEGES_PLACE_MAX];  /* `namespace`, plus the table if one is named */
+	bool has_privileges;		   /* the statement lists privileges, not a role */
 	uint32_t privileges;		   /* common/proto/privileges.h */
 	bool revokes_everything;	   /* in every namespace */
 	bool bare;			   /* ON name, without .* */

@@ -22,10 +22,10 @@ struct name_scanner {
 	bool derived;  /* CREATE VIRTUAL TABLE, CREATE TABLE … AS */
 	bool on;       /* CREATE INDEX, CREATE TRIGGER: the next ON names a table */
 	bool per_user; /* the table to create is kept per user; known after the first pass */
-	const char *own_table, *own_user; /* names_own */
+	const char *own_table, *own_user; /* for names_own() */
 	struct token by;		  /* the keyword that introduced the current table */
-	void (*take)(void *ctx, const char *name); /* names_used */
-	bool surveys, unqualified;		   /* names_survey */
+	void (*take)(void *ctx, const char *name); /* for names_used() */
+	bool surveys, unqualified;		   /* for names_survey() */
 	unsigned depth;
 	bool in_from[DEPTH_MAX]; /* a comma there is followed by another table */
 	struct err *e;

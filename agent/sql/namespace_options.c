@@ -10,7 +10,7 @@
 
 static const struct option {
 	const char *name;
-	const char *words[4]; /* by value; none: it is a number */
+	const char *words[4]; /* the keyword for each value; all NULL: a numeric option */
 } options[NAMESPACE_OPTIONS] = {
 	[OPTION_USER_SHARDS] = {"USER_SHARDS", {NULL}},
 	[OPTION_FEED_ROWS] = {"FEED_ROWS", {"CHANGED", "FULL"}},

@@ -15,7 +15,7 @@
 struct routed_statement {
 	struct slice sql; /* up to its semicolon */
 	struct token verb;
-	bool creates_table; /* or a view, whose name this is: */
+	bool creates_table; /* it creates the table or view `name` */
 	char name[SQL_OBJECT_NAME_BYTES];
 };
 

@@ -29,8 +29,8 @@ struct shard_route {
 	/* Set by shard_route_add_*. For a transaction that is in a shard, the caller sets `shard`.
 	 */
 	unsigned shard;			    /* 0: the request stays in the parent */
-	char cause[SHARD_ROUTE_NAME_BYTES]; /* what it needs in that shard, */
-	char other[SHARD_ROUTE_NAME_BYTES]; /* and in another one; "": nothing */
+	char cause[SHARD_ROUTE_NAME_BYTES]; /* the object that the request needs in `shard` */
+	char other[SHARD_ROUTE_NAME_BYTES]; /* an object needed in another shard; "": none */
 };
 
 /* A cheap check: false if the request stays in the parent, unless it uses a per-user table. */

@@ -180,7 +180,7 @@ static bool claim(struct runner *r)
 			  "finished"));
 }
 
-/* Also corrects a run that was taken for lost. */
+/* Stores the run's outcome in the event's row, even if the scheduler has marked the run as lost. */
 static bool record(struct runner *r)
 {
 	bool failed = r->error.code;
@@ -342,7 +342,7 @@ static void clean_up(struct runner *r)
 
 	while (!shared_leave(&r->shared, clock_mono_ms()) &&
 	       (clock_mono_ms() < until_ms || r->shared.cleanup.step != CLEANUP_IDLE)) {
-		r->shared.cleanup.looked_ms = clock_mono_ms(); /* no routine checks */
+		r->shared.cleanup.looked_ms = clock_mono_ms(); /* skip the periodic checks */
 		turn(r);
 		event_request_wait(&r->wake, 5);
 	}

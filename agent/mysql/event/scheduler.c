@@ -52,7 +52,8 @@ struct scheduler {
 	unsigned troubles[TROUBLES_N];
 };
 
-/* Since when every round has made this observation about a row. */
+/* Notes that `what` is true of the row in this round. Returns the time since which it has been
+ * noted in every round without a gap. */
 static uint64_t observed_since(struct scheduler *s, const json_t *row, const char *what)
 {
 	char key[SQL_NAMESPACE_MAX + 128];
@@ -137,7 +138,9 @@ static void complete(struct scheduler *s, const json_t *row, struct definitions 
 		revoke_version(s, row, one->version);
 }
 
-/* The definition is kept, since it is not certain that the other server has run it. */
+/* Marks an event as completed without running it, because it was due while its database was
+ * read-only. The definition is kept, since the server that took the writes then may not have run
+ * it. */
 static void skip(struct scheduler *s, const json_t *row, const struct defined_event *one)
 {
 	log_warn("scheduler",

@@ -39,7 +39,7 @@ enum wants {
 	WANTS_CURSOR,
 	WANTS_RETURN, /* a function's value */
 	WANTS_SIGNAL, /* SET MESSAGE_TEXT = … */
-	WANTS_TURN,   /* none: others had their turn */
+	WANTS_TURN,   /* discarded: the query of routine_yield() */
 };
 
 /* The calls in progress. */
@@ -48,8 +48,8 @@ struct routines {
 	struct variables *variables;
 	struct warnings *warnings;
 	int64_t *changes;	    /* ROW_COUNT() */
-	const struct plan *plan;    /* of the last statement, and */
-	struct held_answer *answer; /* its answer, which a cursor takes */
+	const struct plan *plan;    /* the last statement's plan */
+	struct held_answer *answer; /* its response; a cursor may take ownership */
 
 	enum routine_next next;
 	struct slice statement;

@@ -351,7 +351,7 @@ static const char *take_turn(struct advisory *all, uint64_t now_ms)
 		take_own(all, own, now_ms);
 	if (now_ms > all->renewed_ms + LOCKS_LOST_MS && any_held(all)) {
 		lost = "they could not be renewed in time";
-		all->renewed_ms = now_ms; /* once */
+		all->renewed_ms = now_ms; /* report the loss only once */
 	}
 	if (!all->asks && (all->dirty ? !all->failed || now_ms - all->asked_ms > 1000
 				      : now_ms - all->asked_ms > LOCKS_RENEW_MS))

@@ -75,7 +75,7 @@ struct advisory {
 	bool takes;			      /* the node's own lock is being requested */
 	uint64_t wanted_ms;		      /* since when that lock has been needed */
 	bool dirty;			      /* there may be rows of locks no longer held here */
-	struct server_request server_request; /* its answer: */
+	struct server_request server_request; /* the next fields hold its result */
 	bool failed;
 	uint64_t found;
 	struct buf names;

@@ -13,7 +13,8 @@ struct mysql_session;
 /* Runs the planner's query (agent/planner/show/schema_locks.c, schema_sizes.c) and plans the
  * statement again. If the query fails, so does the statement. */
 void blockers_list(struct mysql_session *s, struct slice query);
-/* Its second half, for the answer to a prerequisite that the caller has sent. */
+/* The second half of blockers_list(), for a caller that has sent the query itself as a prerequisite
+ * (prerequisite.h). `a` is the response. */
 void blockers_listed(struct mysql_session *s, const struct sql_answer *a);
 /* Fails the statement with an ERR_LOCKED. Adds the blocker's user and session if
  * they can be found, except after NOWAIT, which must not wait for other nodes either. */

@@ -166,7 +166,7 @@ void catalogs_choose(struct mysql_session *s)
 	struct lexeme verb = lexer_next(&ahead);
 	while (lexeme_is_symbol(&verb, ";"))
 		verb = lexer_next(&ahead);
-	/* These two may be followed by a write. */
+	/* WITH and SET may be followed by a write verb later in the statement. */
 	bool prefix = lexeme_in(&verb, "WITH SET");
 	while (!(s->run.plans_whole = lexeme_in(
 			 &verb,

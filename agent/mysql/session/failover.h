@@ -28,7 +28,7 @@
 
 #define FAILOVER_NAMES_BYTES 256
 
-/* The values of these three are part of the record's format. */
+/* The values of the next three enums are part of the record's format. */
 enum failover_transaction {
 	FAILOVER_NO_TRANSACTION,
 	FAILOVER_EMPTY, /* it has no snapshot, lock, write or savepoint, so nothing can be lost */
@@ -50,7 +50,7 @@ enum failover_outcome {
 	FAILOVER_COMMITTED,
 	FAILOVER_EXECUTED,
 	FAILOVER_RESULT_LOST, /* executed, but the response was too large to be stored */
-	FAILOVER_PARTLY_DONE, /* or it is not known */
+	FAILOVER_PARTLY_DONE, /* partly executed, or the outcome is unknown */
 };
 
 struct failover_record {

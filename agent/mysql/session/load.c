@@ -22,7 +22,7 @@
 /* A value of the INSERT: a field, or an expression around fields. */
 struct load_part {
 	size_t at, n; /* in `pieces` */
-	int field;    /* which follows; -1: none */
+	int field;    /* the field that follows this text; -1: none */
 	bool ends;    /* the value is complete */
 };
 
@@ -41,9 +41,9 @@ struct load_data {
 	uint32_t parts_n;		  /* 0: all fields, as they come */
 	bool escapes;			  /* a backslash in a text has to be doubled */
 	const char *encoding;		  /* of the file; NULL: UTF-8 */
-	bool binary;			  /* it is in the character sets of its columns */
-	struct buf converted;		  /* a field of it */
-	bool commits;			  /* it runs outside a transaction */
+	bool binary;			  /* each field is already in its column's character set */
+	struct buf converted;		  /* the current field after character set conversion */
+	bool commits;			  /* the load runs outside a transaction */
 	bool single;			  /* the file may still become a single INSERT */
 	bool replaces;
 	uint64_t skip;		 /* IGNORE n LINES */

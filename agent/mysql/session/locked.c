@@ -123,7 +123,7 @@ static bool choose_database(struct mysql_session *s, const struct ast *x)
 			return false;
 		slice_copy(database, name, SQL_NAMESPACE_MAX);
 	}
-	if (user_shard_number(s->run.d.database)) /* the planner has found them all there */
+	if (user_shard_number(s->run.d.database)) /* all the tables are in this user shard */
 		memcpy(name, s->run.d.database, SQL_NAMESPACE_MAX);
 	return true;
 }

@@ -96,7 +96,8 @@ static void removed(struct mysql_session *s, const struct sql_answer *a)
 	const struct ast *x = s->run.d.tree;
 	struct sql_result r;
 
-	/* It may be off for the sake of a restore or an import. */
+	/* Resetting all variables leaves event_scheduler off, since it may have been turned off for
+	 * a restore or an import. */
 	if (!a->status && !x->text.n && !s->variables.defaults.event_scheduler)
 		warnings_add(&s->warnings, WARNING_WARNING, 1105,
 			     slice_str("event_scheduler stays OFF; change it with SET GLOBAL"));

@@ -64,7 +64,8 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 	struct query_run *run = &s->run;
 	struct read_view *p = read_views_find(s, run->database);
 	struct isolation_rows own;
-	/* The leader could prepare it, or else it had been planned for the snapshot. */
+	/* Has the leader sent the query back to this node's snapshot? It does so only for a query
+	 * that it could prepare, or that was planned for the snapshot. */
 	bool sent_back = run->snapshot_client && run->flags & SQL_CONTEXT;
 	bool too_new =
 		sent_back && ((lacks_object(a) && run->d.schema) ||

@@ -58,7 +58,8 @@ static struct mysql_prepared **find(struct mysql_session *s, uint32_t id)
 	return at;
 }
 
-/* Those that are in use come first, since a driver's cache may have thousands of others. */
+/* Moves the statement to the front of the list, so that frequently used statements are found
+ * quickly among the thousands that a driver may cache. */
 struct mysql_prepared *prepared_find(struct mysql_session *s, uint32_t id)
 {
 	struct mysql_prepared **at = find(s, id), *p = *at;

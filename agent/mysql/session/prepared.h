@@ -30,7 +30,8 @@ struct mysql_prepared {
 	bool has_long_data;	    /* for its next execution */
 	struct wire_cursor *cursor; /* belongs to the wire layer */
 	bool has_rows;		    /* the client has not fetched the cursor's end */
-	/* For saved.h: what has happened since it last looked, and what it has noted. */
+	/* For saved.h. `used` and `changed` are cleared each time it saves the session's
+	 * statements; the other two flags are its own bookkeeping. */
 	bool used, changed;
 	bool saved, unfinished;
 	size_t text_n;

@@ -22,8 +22,8 @@ struct prerequisite_request {
 	bool savepoint; /* the statement sets, releases or rolls back to one */
 	bool linearizable;
 	uint32_t flags;
-	enum sql_step step; /* of the transaction of */
-	uint64_t client;    /* this snapshot's client; 0: the session */
+	enum sql_step step; /* the transaction step to send */
+	uint64_t client;    /* client id of a snapshot's transaction; 0: the session's */
 	void (*then)(struct mysql_session *s, const struct sql_answer *a);
 };
 

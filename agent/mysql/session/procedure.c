@@ -29,8 +29,8 @@ struct suspended {
 	struct mysql_prepared *prepared;
 	char database[SQL_NAMESPACE_MAX];
 	char own_database[SQL_NAMESPACE_MAX]; /* the routine's */
-	bool entered;		   /* the arguments are evaluated, and that one is selected */
-	char definer[ACCOUNT_MAX]; /* from then on; empty: its caller's privileges apply */
+	bool entered;		   /* the arguments are evaluated, and own_database is selected */
+	char definer[ACCOUNT_MAX]; /* once `entered`; empty: the caller's privileges apply */
 	struct results results;
 	struct value answers[CALLS_MAX];
 	uint32_t answers_n;

@@ -156,7 +156,7 @@ static void kill_if_named(struct mysql_session *at, void *killing)
 	if (!d->only_query)
 		at->client->kill(at);
 	else if (at->client->on_other_thread(at))
-		atomic_store(&at->stop, true); /* its next command clears that */
+		atomic_store(&at->stop, true); /* cleared by the session's next command */
 	else
 		atomic_store(&at->stop, at->state != SESSION_IDLE || at->procedure || at->load);
 }

@@ -157,7 +157,7 @@ void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 {
 	if (atomic_call_succeeds(s, affected, last_id))
 		return;
-	if (s->procedure) { /* which may be a function in the SET of LOAD DATA */
+	if (s->procedure) { /* checked first: the SET of LOAD DATA may call a function */
 		procedure_done(s, affected, last_id);
 		return;
 	}

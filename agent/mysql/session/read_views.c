@@ -134,7 +134,7 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 		p->records = 0;
 	if (transaction_lost_contact(status))
 		status = ERR_CONFLICT;
-	if (p->state == READ_VIEW_WANTED) /* a client's query has tried to take it */
+	if (p->state == READ_VIEW_WANTED) /* a client's query tried to open the snapshot */
 		p->state = plain_reads_has_run(s, a) ? READ_VIEW_OPEN : READ_VIEW_WANTED;
 	else if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST))
 		lose(p, a);

@@ -48,11 +48,11 @@ struct read_view {
 	char database[SQL_NAMESPACE_MAX];
 	enum read_view_state state;
 	uint64_t client, used_ms;
-	uint64_t group, index;	 /* its newest entry */
-	uint64_t records;	 /* it has the rows of so many records of the transaction */
-	bool local;		 /* this node holds it */
-	uint32_t holder;	 /* else the node that does; it need not lead any more */
-	bool unlogged;		 /* the read log is full */
+	uint64_t group, index; /* its newest entry */
+	uint64_t records;      /* it has the rows of so many records of the transaction */
+	bool local;	       /* this node holds it */
+	uint32_t holder; /* if not local, the node that holds it; may no longer be the leader */
+	bool unlogged;	 /* the read log is full */
 	struct catalog *catalog; /* NULL: not read yet */
 	bool has_savepoint;	 /* s0, which stands for all that were set before the promotion */
 	char why[200];		 /* the reason why it was lost */
@@ -62,7 +62,7 @@ struct read_views {
 	struct read_view *first;
 	bool on;	   /* the session's latest transaction uses them */
 	bool consistent;   /* … and began WITH CONSISTENT SNAPSHOT */
-	uint64_t round_ms; /* when it began to refresh idle ones; 0: it does not */
+	uint64_t round_ms; /* start of the round that refreshes idle snapshots; 0: none */
 	enum sql_step end; /* the step that follows read_views_release() */
 	struct written_set written;
 	uint64_t stepped_ms; /* when the last step went to the leader */

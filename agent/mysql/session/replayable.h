@@ -54,7 +54,7 @@ struct replayable {
 	uint64_t undone;  /* a hash of its new transactions and rollbacks to savepoints; 0: none */
 	uint64_t undone_before; /* in a replay: the same in the first run */
 	struct statement_values current;
-	struct buf values; /* of its earlier statements; in a replay, of all */
+	struct buf values; /* values generated for earlier statements; in a replay, for all */
 	size_t values_at;  /* in a replay: what has been used */
 
 	uint8_t seed_key[16];

@@ -152,7 +152,7 @@ void result_parts_end(struct mysql_session *s)
 	if (s->lost)
 		return;
 	if (e.code)
-		atomic_store(&s->stop, false); /* the session set it itself */
+		atomic_store(&s->stop, false); /* set by the session to cancel, not by KILL */
 	if (a.status && !e.code) {
 		answer_fail(s, &a);
 		return;

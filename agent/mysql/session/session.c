@@ -176,7 +176,7 @@ void session_new_command(struct mysql_session *s)
 	run->at = lexer_of(slice_str(""), false);
 	run->purpose = FOR_QUERY;
 	run->step = SQL_STEP_NONE;
-	run->after = AFTER_OK; /* what should have followed a COMMIT that was not even sent */
+	run->after = AFTER_OK; /* drop the follow-up of a COMMIT that was never sent */
 	query_reset_attempts(run);
 	run->seeks_duplicate = run->cursor = run->binary = false;
 	run->prepared = NULL;

@@ -117,14 +117,15 @@ struct mysql_session {
 	atomic_bool in_transaction; /* `listed` reads it on other threads */
 	bool open;		    /* the leader has the transaction */
 	bool tried; /* not open, but the leader keeps it: its first statement has failed */
-	/* Open only for the locks of failed writes, which do not bind it to their database. */
+	/* FAILED_ONLY: the transaction is open only because its failed writes hold locks. Such
+	 * writes do not bind it to their database. */
 	enum { FAILED_NOT_ONLY, FAILED_ONLY, FAILED_RELEASING } failed;
 	bool has_work; /* it has written or locked */
 	enum loss loss;
 	enum isolation level;	     /* the cluster's: ISOLATION_NATIVE below feature level 3 */
 	uint64_t transaction_number; /* identity.transaction when it began */
 	struct read_log read_log;
-	bool answered_early; /* true of its last step (agent/store/transaction/early.h) */
+	bool answered_early; /* applies to the last step (agent/store/transaction/early.h) */
 	struct err aborted;  /* the statement's error, during a prerequisite */
 	uint64_t opened_ms;  /* when the open transaction first went to the leader */
 	char transaction_database[SQL_NAMESPACE_MAX];
@@ -132,7 +133,7 @@ struct mysql_session {
 	uint64_t transaction_client;	      /* of the open transaction */
 	struct read_views read_views;
 	struct prerequisite prerequisite;
-	struct savepoint *savepoints; /* the newest one; those of this transaction */
+	struct savepoint *savepoints; /* this transaction's savepoints, newest first */
 	uint64_t savepoint_ids;
 	struct atomic_call atomic;
 	struct locked locked; /* by LOCK TABLES */

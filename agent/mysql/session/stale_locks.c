@@ -70,7 +70,7 @@ static void note(struct stale_locks *all, const struct sql_answer *a, uint64_t n
 	all->n = n;
 }
 
-/* The first one that is dead; NULL: none. */
+/* The first other process whose locks have not been renewed for LOCKS_DEAD_MS; NULL: none. */
 static struct stale_locks_process *find_dead(struct stale_locks *all, uint64_t now_ms)
 {
 	for (uint32_t i = 0; i < all->n; i++)
@@ -88,7 +88,7 @@ static void clear(struct stale_locks *all, struct stale_locks_process *p)
 
 	all->clears = true;
 	server_request_lock(&all->server_request, "CLUSTER LOCK CLEAR", params, 2);
-	*p = all->seen[--all->n]; /* if that fails, it is found again */
+	*p = all->seen[--all->n]; /* if the request fails, a later scan finds the process again */
 }
 
 static void take_answer(struct stale_locks *all, uint64_t now_ms)

@@ -169,7 +169,7 @@ void takeover_answered(struct mysql_session *s, const struct sql_answer *a)
 	} else if (fences) {
 		take_fence(s->failover, a);
 		fence_next(s);
-	} else if (local_applied(s->shared->service, 0) < a->index) { /* it was forwarded */
+	} else if (local_applied(s->shared->service, 0) < a->index) { /* another node answered */
 		takeover_catch_up(s, s->run.local.timeout_ms, t->then);
 	} else {
 		t->then(s, NULL);

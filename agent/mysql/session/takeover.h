@@ -25,7 +25,7 @@ struct session_takeover {
 	struct buf namespaces; /* to be fenced, each ended by a NUL; "": group 0 */
 	size_t next;
 	uint64_t last_sequence; /* of the old client's writes */
-	bool has_response;	/* the whole response to that one is stored */
+	bool has_response;	/* the whole response to last_sequence is stored */
 	bool forgotten;		/* a namespace may have forgotten a write of the command */
 };
 

@@ -104,7 +104,8 @@ bool temporaries_ask(struct mysql_session *s)
 	return true;
 }
 
-/* CREATE OR REPLACE leaves the older one of that name. */
+/* Is there a newer temporary table with the same name as table i? CREATE OR REPLACE leaves the
+ * older table in the catalog. */
 static bool is_replaced(const struct catalog *c, uint32_t i)
 {
 	struct slice name = c->tables[i].table.name;
@@ -292,7 +293,7 @@ bool temporaries_defined(struct mysql_session *s, uint64_t index)
 	if (t->rows.len == 0)
 		return false;
 	buf_clear(&d->sql);
-	d->descriptors += d->statements_n; /* that of the statement which take_rows() took */
+	d->descriptors += d->statements_n; /* skip to the statement that take_rows() removed */
 	d->statements_n = 0;
 	plan_add(d, buf_slice(&t->rows));
 	d->descriptors_n = 1;

@@ -225,7 +225,7 @@ bool transaction_ends_first(struct mysql_session *s)
 		return true;
 	}
 	if (!s->in_transaction || (!defines && d->kind != PLAN_BEGIN) ||
-	    (defines && s->read_only && transaction_defines(d))) /* it will be refused */
+	    (defines && s->read_only && transaction_defines(d))) /* such DDL is refused later */
 		return false;
 	if (!s->open && !s->tried && !s->read_views.first && !s->loss) {
 		s->in_transaction = false;
@@ -520,7 +520,7 @@ void transaction_savepoint_done(struct mysql_session *s)
 			free(old);
 		}
 		if (!p)
-			return; /* ROLLBACK TO then says that there is none */
+			return; /* a later ROLLBACK TO reports that the savepoint does not exist */
 		p->below = s->savepoints;
 		p->id = transaction_is_bound(s) ? s->savepoint_ids : 0;
 		p->depth = procedure_function_depth(s->procedure);

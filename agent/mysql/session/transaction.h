@@ -27,7 +27,8 @@ uint32_t transaction_flags(struct mysql_session *s);
 /* Does the statement change the schema? */
 bool transaction_defines(const struct plan *d);
 void transaction_begin(struct mysql_session *s);
-/* These two change only the session. The first keeps its read_only and its chosen level. */
+/* These two change only the session's state and send no request. transaction_enter() keeps the
+ * session's read_only flag and its chosen isolation level. */
 void transaction_enter(struct mysql_session *s);
 void transaction_leave(struct mysql_session *s);
 /* Begins a transaction for the current statement, if autocommit is off and it needs one. */

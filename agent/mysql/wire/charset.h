@@ -20,7 +20,8 @@ struct charsets {
 	const struct my_collation *told; /* of texts in a result's description; NULL: UTF-8's */
 };
 
-/* The session's, after its variables have changed. `login`: the collation that the client named. */
+/* Chooses the session's character sets after its variables have changed. `login`: the collation
+ * that the client named at login. */
 void charset_choose(struct charsets *ret_sets, const struct variables *v, uint16_t login);
 /* Sets the variables to what a client said at its login. */
 void charset_login(struct variables *v, uint16_t collation);
@@ -29,7 +30,8 @@ void charset_login(struct variables *v, uint16_t collation);
 void charset_read(const char *encoding, struct slice text, struct buf *to);
 /* Converts the texts among the values, which then live in `to`. */
 void charset_read_params(const char *encoding, struct param *params, uint32_t n, struct buf *to);
-/* Converts a result of rows, which then lives in `to`. Its names are left to the next function. */
+/* Converts the rows of a result, and stores them in `to`. Column names are converted by
+ * charset_write_column(). */
 void charset_write_rows(const char *encoding, struct sql_result *r, struct buf *to);
 /* Writes the description of a column as this client reads it. */
 void charset_write_column(const struct charsets *sets, struct packet_column column,

@@ -27,7 +27,8 @@ static void end_connection(void *ctx)
 	shutdown(c->fd, SHUT_RDWR);
 }
 
-/* A proxy must still be told that this is no crash. */
+/* Shuts down only the read side, so that the proxy can still be told that the session was ended on
+ * purpose and the node has not crashed. */
 static void end_proxied(void *ctx)
 {
 	struct mysql_conn *c = ctx;

@@ -21,7 +21,7 @@
 
 enum phase {
 	PHASE_LOGIN,
-	PHASE_SWITCHED, /* to another exchange; its proof is the next packet */
+	PHASE_SWITCHED, /* the auth plugin was switched; the next packet is the proof */
 	PHASE_PASSWORD, /* the next packet is the password itself */
 	PHASE_ENCRYPTED_PASSWORD,
 	PHASE_READY,
@@ -44,7 +44,7 @@ struct mysql_conn {
 	struct compressed *compressed; /* NULL: the client does not want it */
 	bool shaking;		       /* the TLS handshake is in progress */
 	bool readable;		       /* there may be more to read */
-	bool input_ends;	       /* epoll has reported that, and will not do so again */
+	bool input_ends;	       /* EPOLLRDHUP was seen; epoll will not report it again */
 	bool writable;		       /* the socket accepts more */
 	bool patient;		       /* the socket's timeout follows net_write_timeout */
 	bool drains;		       /* closing, all is written: further input is discarded */

@@ -81,7 +81,8 @@ static bool add_statement(struct job *job, const char *sql, const json_t *values
 	return true;
 }
 
-/* Follows the statements that store the other settings, which leave the variables as they were. */
+/* Adds the statements for settings that are also global variables. Call it after adding those for
+ * the other settings, which leave the variables unchanged. */
 static int add_variables(struct job *job, json_t *changes, struct err *e)
 {
 	struct features *features = job->service->features;

@@ -28,7 +28,7 @@ struct ground {
 	struct member_row *rows;
 	struct core_view *groups;
 	uint64_t newest_us; /* since_us of the newest change */
-	uint64_t now_us;    /* always later than that */
+	uint64_t now_us;    /* the current time, but always after newest_us */
 };
 
 static bool is_up(void *ctx, uint32_t id)
@@ -528,7 +528,8 @@ static struct job *own_job(struct service *svc, const struct member_request *r)
 	return job;
 }
 
-/* Changes that only the node itself can request: to be alone, or (for_s) a feature level. */
+/* Changes that only the node itself can request: raises the feature level to `level`, or if that is
+ * 0, makes this node the only member. */
 static void change_own(struct service *svc, uint32_t level, const struct incarnation *renewed)
 {
 	struct member_request r = {.op = MEMBER_OPS_END, .id = svc->conf->id, .for_s = level};

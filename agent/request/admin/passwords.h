@@ -13,7 +13,8 @@
 
 struct job;
 
-/* Adds the statements for the job's command. `given` counts if that has a password. */
+/* Adds the SQL statements that carry out job->command. `given` is used only if the command
+ * specifies a password. */
 int passwords_write(struct job *job, const struct login_secret *given, struct err *e);
 
 #endif

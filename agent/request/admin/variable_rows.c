@@ -214,7 +214,7 @@ static void await(struct job *job)
 	} else if (executor_applied(meta) < (uint64_t)index.i) {
 		job->ns = META_NS;
 		job->index = (uint64_t)index.i;
-		executor_wait(meta, job); /* which returns it to the pool */
+		executor_wait(meta, job); /* resubmits the job to the pool after the wait */
 	} else {
 		confirm(job);
 	}

@@ -40,14 +40,15 @@ struct neighbour {
 	/* How far its wall clock is ahead of this node's, with an error of up to `unsure_us`. */
 	int64_t clock_ahead_us;
 	uint64_t unsure_us;
-	/* Number of problems that stop it, and of those that degrade the cluster. */
+	/* Number of problems that stop the node, and of problems that degrade the cluster. */
 	unsigned stops, warns;
 	bool disk_tight; /* agent/node/disk_watch.h */
 	uint64_t disk_free_bytes;
 	uint64_t synced[WAL_GROUPS_MAX]; /* the end of each group's log */
-	/* If it belongs to another cluster: its incarnation id, and the only field besides `id`. */
+	/* The node's incarnation id if it belongs to another cluster. Only `id` and this field are
+	 * set then. */
 	uint64_t foreign;
-	uint32_t replicas[CONF_NODES_MAX]; /* the ids of those that follow it, then zeros */
+	uint32_t replicas[CONF_NODES_MAX]; /* ids of the node's replicas, then zeros */
 	/* For display in cluster overviews. */
 	uint64_t lag_entries; /* of the group with the largest lag */
 	double lag_ms, writes_per_s, reads_per_s;

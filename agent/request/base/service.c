@@ -138,7 +138,7 @@ int service_await_feature(const struct job *job, enum feature feature, const cha
 	while (!features_on(f, feature)) {
 		int rc = features_missing(f, feature, what, e);
 		uint64_t now_ms = clock_mono_ms();
-		/* Half of the time is left for executing it. */
+		/* Wait for at most half of the job's time limit, to leave time to execute it. */
 		if (rc != ERR_BUSY || now_ms >= since_ms + FEATURE_WAIT_MS ||
 		    2 * now_ms >= since_ms + job->deadline_ms)
 			return rc;

@@ -84,7 +84,7 @@ struct service_alerts {
 /* How this node's digests of a group compare with the voters', at the newest barrier. */
 struct service_comparison {
 	uint64_t index;
-	bool settled;	  /* another voter has the same, or all that can be reached have answered */
+	bool settled;	  /* another voter's digest matches, or all reachable voters have replied */
 	bool differs;	  /* from a majority */
 	bool disputed;	  /* from some voter */
 	uint32_t same_as; /* a voter with the same digests; 0: none */
@@ -209,10 +209,10 @@ enum link_role job_role(const struct job *job);
 const char *job_user(const struct job *job); /* the account (common/proto/account.h) */
 /* The account whose privileges apply: the user's, or that of a routine's definer. */
 const char *job_account(const struct job *job);
-/* That of job->sql. It is USERS_EVERYWHERE if another node may have to find it out. */
+/* The namespace of job->sql; USERS_EVERYWHERE if another node may have to determine it. */
 struct slice job_namespace(const struct job *job);
-/* Those of that account in that namespace (common/proto/privileges.h), and with those on any of its
- * tables. */
+/* The privileges (common/proto/privileges.h) of job_account() in job_namespace().
+ * job_privileges_within() also includes those on any of the namespace's tables. */
 uint32_t job_privileges(const struct job *job);
 uint32_t job_privileges_within(const struct job *job);
 /* Whether the protocol has checked the privileges for the statements. */

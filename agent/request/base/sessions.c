@@ -351,7 +351,7 @@ static json_t *statement_json(const struct listed_session *s)
 static json_t *session_json(struct listed_session *s)
 {
 	pthread_mutex_lock(&s->lock);
-	uint64_t now_ms = clock_mono_ms(); /* later than all that it is compared with */
+	uint64_t now_ms = clock_mono_ms(); /* read under the lock, so not before s's timestamps */
 	bool runs = s->statement_since_ms != 0;
 	json_t *o = json_pack(
 		"{s:I,s:s,s:s%,s:s,s:s,s:f,s:I,s:o,s:o}", "id", (json_int_t)s->id, "protocol",

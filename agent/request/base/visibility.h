@@ -43,7 +43,7 @@ struct visibility {
  * the user was dropped or has another password or role, and must log in again. */
 bool visibility_role(const struct visibility *s, enum link_role *ret_role);
 bool visibility_all(enum link_role role);
-bool visibility_namespace(const struct visibility *s, struct slice name); /* or a part of it */
+bool visibility_namespace(const struct visibility *s, struct slice name); /* even partly */
 bool visibility_table(const struct visibility *s, uint32_t group, struct slice table);
 
 /* Reduces the entry to what the user may see: its payload is unchanged, rewritten in *scratch, or

@@ -41,7 +41,7 @@ struct backlog {
 	struct job_list waiting;
 	struct branch *branch;
 	uint64_t index;	 /* of the group, up to which the branch has everything */
-	uint64_t wanted; /* the next one; 0: not chosen yet */
+	uint64_t wanted; /* the log index to rebase on next; 0: not chosen yet */
 	uint64_t rebased_us,
 		rebase_us; /* when the branch was last checked, and how long it took to build */
 	uint64_t used_us;

@@ -17,9 +17,9 @@
 struct counted {
 	struct counted *next;
 	uint64_t ns;
-	uint64_t index;		 /* of its group, that the last full count includes */
-	uint64_t full_ms;	 /* when that began */
-	uint64_t last_id, lines; /* that are counted; while it is pending, on_answer() owns them */
+	uint64_t index;		 /* log index that the last full count includes */
+	uint64_t full_ms;	 /* when the last full count began */
+	uint64_t last_id, lines; /* counted so far; on_answer() owns them during a request */
 	struct buf body;
 	struct local_request request;
 	atomic_bool pending;

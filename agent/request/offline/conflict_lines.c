@@ -24,7 +24,7 @@ struct conflict_lines {
 	struct sql_result unread; /* of the page */
 	unsigned page_rows;
 	bool is_last_page;
-	/* The stored line that was read last, unless they have ended. */
+	/* The stored line that was read last; valid only if has_stored. */
 	struct value stored[STORED_COLUMNS];
 	bool has_stored;
 	bool uses_stored; /* it belongs to the current line, and not to a later one */

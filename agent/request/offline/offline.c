@@ -208,7 +208,8 @@ bool offline_takes(struct job *job, const struct namespace_list_row *row)
 		return take(job);
 	if (q->level == SQL_LINEARIZABLE && !(q->flags & SQL_FRESH))
 		return may_queue && take(job);
-	/* Without a queue the readers can serve it, but must not wait for the cluster. */
+	/* The namespace has no queued writes, so the normal read path can serve the query. It must
+	 * not wait for the cluster, though. */
 	if (reach_of(job) == REACH_CUT_OFF || q->flags & SQL_FRESH)
 		q->level = SQL_STALE;
 	return false;

@@ -39,8 +39,8 @@ struct route {
 	bool too_many;
 	struct slice defined[PER_USER_TABLES_MAX]; /* the first definitions that it names */
 	unsigned defined_n;
-	bool stores;			 /* it stores a table's name in the schema, */
-	char misused[NAMES_TABLE_BYTES]; /* such as this per-user one */
+	bool stores;			 /* the request stores a table's name in the schema */
+	char misused[NAMES_TABLE_BYTES]; /* a per-user table whose name would be stored */
 	struct shard_route shard_route;
 	unsigned searches_n;
 	struct user_lookup creation;
@@ -333,7 +333,8 @@ static void reconciled(void *ctx, const struct reconciled *result)
 		refresh(r);
 }
 
-/* It must be in the user's shard, and not come from an outdated copy of the definition. */
+/* Creates the user's copy of a per-user table. The copy must be in the user's shard, and must not
+ * be made from an outdated copy of the definition. */
 static int create(struct route *r, const char *table, struct err *e)
 {
 	struct job *job = r->job;
@@ -625,7 +626,8 @@ static void begin(struct job *job, bool repeats)
 	advance(r);
 }
 
-/* A node has resolved what it forwards. */
+/* Requests that need no per-user routing. One forwarded by another node was already routed
+ * there. */
 static bool is_exempt(const struct job *job)
 {
 	return !job->asked.statements_n || job->asked.attached.n || job_role(job) == LINK_ROLE_NODE;

@@ -15,7 +15,8 @@
 #define IDLE_S 10     /* an extra worker ends after being idle for so long */
 #define AGAIN_MS 100  /* after starting a thread has failed */
 #define LONG_MS 100   /* a longer read gets a lower priority */
-/* Namespaces that a worker keeps open. An extra one is there for a few long reads. */
+/* Namespaces that a worker keeps open. An extra worker serves only a few long reads, and keeps
+ * fewer. */
 #define CONNECTIONS 1024
 #define EXTRA_CONNECTIONS 64
 

@@ -22,7 +22,7 @@ struct pool_worker {
 	bool here;		     /* it belongs to an event loop, and has no thread */
 	bool ended;		     /* its thread has finished */
 	uint64_t user;		     /* hash of the user whose job it runs; 0: none */
-	uint64_t streams_for;	     /* the same instead, while it streams a result */
+	uint64_t streams_for;	     /* replaces `user` while the worker streams a result */
 	uint64_t moves;		     /* moves of stores that it has noticed */
 	bool moved;		     /* it must still close files in old directories */
 	char *dirs[CORE_GROUPS_MAX]; /* each group's directory at last use; NULL: unused */

@@ -33,9 +33,9 @@ struct sizes {
 	const struct system_asker *who;
 	uint64_t until_ms, give_up_ms;
 	json_t *counted;		   /* by "namespace.name" */
-	char namespace[SQL_NAMESPACE_MAX]; /* the last one, */
-	unsigned singly;		   /* how many of its trees were counted one by one, */
-	json_t *all;			   /* and the result of drover_sizes(), or NULL */
+	char namespace[SQL_NAMESPACE_MAX]; /* the namespace counted last */
+	unsigned singly;		   /* how many of its trees were counted one by one */
+	json_t *all;			   /* its result of drover_sizes(), or NULL */
 	struct buf sql, results;
 };
 
