@@ -30,7 +30,7 @@ int boot_set_service(const struct conf_node *host, const char *variables, const 
 	const char *text = buf_str(&said);
 	boot.as_root = strstr(text, "\nroot\n");
 	size_t n = strcspn(text, " \n");
-	/* A reason may begin with the same word. */
+	/* An error message may also begin with "systemd" or "cron", so check what follows. */
 	bool is_set = text[n] == '\n' || strncmp(text + n, " new\n", 5) == 0;
 	if (is_set && strncmp(text, "systemd", n) == 0)
 		boot.by = BOOT_SYSTEMD;

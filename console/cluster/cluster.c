@@ -206,8 +206,8 @@ static void look_at_all(const struct cluster_conf *conf, struct cluster_view *vi
 	view->n = conf->nodes_n;
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		struct control_look look = {.state = CONTROL_UNKNOWN};
-		/* Where that takes long, only nodes that do not answer are examined: see
-		 * look_at_silent. */
+		/* If examining the process is slow, it is done later, and only for nodes that do
+		 * not answer: see look_at_silent. */
 		if (!control_of(&conf->nodes[i])->is_slow)
 			control_of(&conf->nodes[i])->look(&conf->nodes[i], &look);
 		view->nodes[i] = (struct cluster_node){.conf = &conf->nodes[i]};

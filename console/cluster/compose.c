@@ -169,7 +169,8 @@ static int edit(const struct cluster_conf *c, const struct conf_node *node,
 	int rc = ini_edit_read(path, &was, e);
 	for (struct slice rest = buf_slice(&was); rest.n > 0;) {
 		struct slice line = ini_edit_line(&rest);
-		/* A service ends where something else begins at its depth, or above. */
+		/* A service's block ends at the next line that is indented no deeper than its
+		 * name. */
 		if (line.n > 2 && (line.p[0] != ' ' || line.p[2] != ' '))
 			inside = slice_eq(line, slice_str(service));
 		if (change == COMPOSE_ADD && slice_eq(line, slice_str("networks:\n")))

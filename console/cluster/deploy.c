@@ -307,7 +307,7 @@ static int move_founding(const struct conf_node *node, const struct agent_conf *
 	if (access(founding, F_OK))
 		return 0;
 	/* An interrupted deploy has left the file. The cluster exists, so a node without data has
-	 * lost them and must not found it. */
+	 * lost it, and must not act as a founding member. */
 	if (o->founded)
 		return unlink(founding) ? err_sys(e, ERR_IO, errno, "%s", founding) : 0;
 	buf_init(&script, 8192);
@@ -415,7 +415,7 @@ int deploy_node(const struct cluster_conf *conf, const struct conf_node *node,
 		rc = put_certificates(conf, node, a, o, e);
 	if (rc == 0 && !o->dry_run)
 		rc = move_founding(node, a, o, e);
-	/* Copied last and in one step: the node exists as soon as it is there. */
+	/* agent.ini is copied last and atomically: with it, the node counts as deployed. */
 	if (rc == 0)
 		rc = put_ini(conf, node, ini, a, o, e);
 	if (rc == 0)

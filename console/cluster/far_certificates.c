@@ -35,7 +35,7 @@ struct cert_job {
 	/* What the host is to have. */
 	const char *ca, *cert;
 	char fresh[CERT_PEM_MAX];
-	struct buf renewals; /* empty: the host's stay */
+	struct buf renewals; /* empty: keep the renewals that the host has */
 };
 
 /* Orders two versions of ca.crt. A change of authority first adds the new certificate, then

@@ -32,7 +32,7 @@ int far_keys_offer(const struct cluster_conf *conf, const struct conf_node *node
 
 int far_keys_install(const struct conf_node *node, struct err *e)
 {
-	/* The script ends even if ssh does. */
+	/* The script runs to completion even if the ssh connection is lost. */
 	static const char script[] =
 		"trap '' HUP PIPE; sync ./node.*.next || exit 1\n"
 		"for f in " CERT_FILES "; do [ ! -e $f.next ] || mv -f $f.next $f || exit 1; done\n"

@@ -446,7 +446,7 @@ void cluster_judge(struct cluster_view *view)
 	cluster_settle_lag(view);
 	enum quorum_evidence evidence = quorum_of_cluster(view, &worst);
 	if (evidence >= QUORUM_UNKNOWN) {
-		/* Scripts rely on the same exit code for both. */
+		/* Scripts rely on one exit code, whether the quorum is lost or unknown. */
 		view->health = HEALTH_NO_QUORUM;
 		if (evidence == QUORUM_LOST)
 			say_no_quorum(&t, view, worst);

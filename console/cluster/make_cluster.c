@@ -86,7 +86,7 @@ static void path_of(const struct cluster_conf *c, uint32_t i, char *ret_path)
 						   c->user_key,	  compose,   c->path};
 	const uint32_t files = c->nodes_n * FILES_OF_NODE;
 
-	/* A local cluster has none. */
+	/* Only a cluster of containers has this file. */
 	snprintf(compose, sizeof compose, "%s/compose.yaml", c->dir);
 
 	if (i < files)
@@ -202,7 +202,8 @@ static int close_written(FILE *f, int rc, const char *path, struct err *e)
 	return durable_close(f, rc, path, e);
 }
 
-/* Chooses the ports after the others; with a base port, the last two of the node's four. */
+/* With a base port, HTTP and MySQL get the last two of the node's four consecutive ports. Otherwise
+ * they get 8000 and 3306 plus the node's id. */
 void make_cluster_listeners(const struct conf_node *node, char ret_http[CONF_ADDRESS_MAX],
 			    char ret_mysql[CONF_ADDRESS_MAX])
 {

@@ -130,7 +130,7 @@ void containers_listen(struct agent_conf *a, bool tls)
 	move_to_host(a->rpc, "0.0.0.0:0");
 	move_to_host(a->http, "0.0.0.0:0");
 	move_to_host(a->mysql, "0.0.0.0:0");
-	/* The network is the cluster's own. */
+	/* Unencrypted connections are acceptable on the cluster's private network. */
 	a->insecure = !tls;
 	for (uint32_t i = 0; i < a->peers_n; i++)
 		move_to_host(a->peers[i].rpc, a->peers[i].peer);

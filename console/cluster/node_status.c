@@ -184,7 +184,7 @@ void node_status_take(struct node_status *s, const json_t *status)
 	}
 	if (problems)
 		s->problems = json_array_size(problems) ? problems : NULL;
-	/* It changes seldom, and samples share it then. */
+	/* Keep the old object if it is equal, as it mostly is, so that samples can share it. */
 	if (json_is_object(files) && !json_equal(files, s->files))
 		s->files = files;
 	take_groups(s, json_object_get(status, "groups"));

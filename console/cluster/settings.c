@@ -218,7 +218,8 @@ static void print_nodes(const struct cluster_view *view, const struct conf_setti
 		fputs(eol, f);
 }
 
-/* Compares the values after any pending restart, which has its own note. */
+/* Prints a note if the setting differs between nodes. Compares the values that will apply after any
+ * pending restart, since that is reported separately. */
 static void print_difference(const struct cluster_view *view, const struct conf_setting *s, FILE *f,
 			     const char *eol)
 {

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #define ASK_MS 1000
-#define END_LINES 70 /* of a log: an error and its backtrace */
+#define END_LINES 70 /* last log lines to read: enough for an error and its backtrace */
 
 static const struct flag flags[] = {
 	{"watch", 'w', FLAG_OPTIONAL_REAL, "SECONDS", NULL,

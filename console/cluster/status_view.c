@@ -76,7 +76,7 @@ static enum tint state_tint(enum node_state state)
 	return state == NODE_UP ? TINT_GOOD : state == NODE_DOWN ? TINT_BAD : TINT_WARN;
 }
 
-/* Full: up; half: running, but not answering; empty: not running. */
+/* The state as a circle. Full: up; half: running, but not answering; empty: not running. */
 static void state_cell(struct table *t, enum output form, enum node_state state)
 {
 	static const char *const glyphs[2][4] = {

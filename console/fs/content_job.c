@@ -6,8 +6,10 @@
 #include <stdlib.h>
 
 #define TICK_US 100000
-#define ROUND_US 500000			   /* between two rounds over all nodes */
-#define STUCK_MS (3 * CONTENT_PATIENCE_MS) /* one request, at a node that answers others */
+#define ROUND_US 500000 /* between two rounds over all nodes */
+/* After this time a job stops waiting for a node's response, even if the node answers other
+ * requests. */
+#define STUCK_MS (3 * CONTENT_PATIENCE_MS)
 
 static void list_add(struct content_jobs *l, struct content_job *job)
 {
@@ -49,8 +51,8 @@ void content_job_unref(struct content_job *job)
 /* --- what to do next: the lock is held --- */
 
 enum step {
-	STEP_WAIT, /* for an answer, a timer, or nothing any more */
-	STEP_TRY,  /* a node */
+	STEP_WAIT, /* wait for a response or a timer, unless the job has ended */
+	STEP_TRY,  /* send a request to a node */
 	STEP_WHERE,
 	STEP_INLINE,
 	STEP_DONE,

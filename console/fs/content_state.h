@@ -16,11 +16,11 @@
 #include "console/fs/distribution.h"
 #include "console/fs/volume_state.h"
 
-#define CONTENT_STORES_MAX 8	 /* chunks on their way to nodes */
-#define CONTENT_LOADS_MAX 16	 /* and from them; more wait */
-#define CONTENT_WAITING_MAX 1024 /* more: ERR_BUSY */
-#define CONTENT_LIMIT_MS 30000	 /* then a job fails */
-#define CONTENT_ANSWER_MS 10000	 /* of one request to one node */
+#define CONTENT_STORES_MAX 8	 /* concurrent chunk stores; more are queued */
+#define CONTENT_LOADS_MAX 16	 /* concurrent chunk loads; more are queued */
+#define CONTENT_WAITING_MAX 1024 /* queued jobs; more fail with ERR_BUSY */
+#define CONTENT_LIMIT_MS 30000	 /* timeout of a whole job */
+#define CONTENT_ANSWER_MS 10000	 /* timeout of one request to one node */
 #define CONTENT_GIVEN_UP_BYTES_MAX (64u << 10)
 #define CONTENT_REPORTED 64
 #define CONTENT_STATUS_BYTES_MAX (4u << 20)

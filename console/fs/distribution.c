@@ -98,7 +98,7 @@ static bool fits(const uint64_t *free_bytes, unsigned n, unsigned copies, uint64
 {
 	uint64_t sum = 0;
 
-	/* Each is at most x, so no sum of 64 nodes' space overflows before it is enough. */
+	/* Each term is at most x <= 2^56, so the sum over 64 nodes cannot overflow. */
 	for (unsigned i = 0; i < n; i++)
 		sum += free_bytes[i] < x ? free_bytes[i] : x;
 	return sum / copies >= x;

@@ -239,7 +239,7 @@ void volume_beat(void *ctx)
 	hub_timer_set(&v->timers, &v->beat, clock_mono_us() + VOLUME_BEAT_US);
 }
 
-/* After volume_stop it is not called any more. */
+/* Callback of the request that ends the session. Never called after volume_stop. */
 static void leave_over(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		       const struct err *why)
 {

@@ -11,7 +11,9 @@
 static const struct {
 	const char *id, *requirement;
 	void (*run)(struct check_outcome *o, const struct facts *f);
-	const char *kinds[KINDS_MAX]; /* of problems; the first check gets all others */
+	/* The kinds of node problems that this check reports. The first check gets all unlisted
+	 * kinds. */
+	const char *kinds[KINDS_MAX];
 } checks[] = {
 	{"health", "all nodes are up and working", checks_health, {0}},
 	{"voters", "there is an odd number of voters, and at least three", checks_voters, {0}},
@@ -156,7 +158,7 @@ const json_t *checks_leader_field(struct check_outcome *o, const struct facts *f
 
 static unsigned check_for(const char *kind)
 {
-	/* The checks find these in the backup's status, which says more. */
+	/* Skip these: the checks report them in more detail from the backup's status. */
 	if (strcmp(kind, "backup_bucket") == 0 || strcmp(kind, "backup_unverified") == 0)
 		return CHECKS_N;
 	for (unsigned i = 0; i < CHECKS_N; i++)
@@ -173,7 +175,8 @@ static void add_problems(struct check_outcome *o, unsigned index, const struct c
 	for (size_t i = 0; i < json_array_size(problems); i++) {
 		const json_t *p = json_array_get(problems, i);
 		const char *kind = json_field_text(p, "kind");
-		/* Failing alerts leave the cluster healthy, but not ready. */
+		/* A problem with alerts is only a note for the cluster's health, but fails the
+		 * check. */
 		bool note = strcmp(json_field_text(p, "grade"), "note") == 0 &&
 			    strcmp(kind, "alerts") != 0;
 		struct finding found = {note ? CHECK_WARNING : CHECK_FAILED, node->conf->name,

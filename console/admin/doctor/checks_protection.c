@@ -103,7 +103,7 @@ static bool require_admin(struct check_outcome *o, const struct facts *f)
 static void judge_account(struct check_outcome *o, const json_t *user)
 {
 	const char *name = json_field_text(user, "name"), *host = json_field_text(user, "host");
-	/* Releases before 0.3.0 have no hosts. */
+	/* Accounts from releases before 0.3.0 have an empty host, which matches every client. */
 	bool everywhere = !host[strspn(host, "%.")] || strcmp(host, "0.0.0.0/0") == 0;
 	char remedy[3 * ACCOUNT_MAX + 200];
 
@@ -138,7 +138,7 @@ void checks_backup(struct check_outcome *o, const struct facts *f)
 	const json_t *backup = checks_leader_field(o, f, "backup");
 	struct finding late = {CHECK_FAILED, NULL, "wait for it", "drover backup now"};
 
-	/* The nodes' own problems say more. */
+	/* If the check has failed already, the nodes' own problem reports have more detail. */
 	if (!backup || o->result == CHECK_FAILED)
 		return;
 	if (!json_field_flag(backup, "enabled"))

@@ -35,7 +35,7 @@ struct facts {
 	json_t *users;	      /* all rows of system.users; NULL: see users_error */
 	struct err users_error;
 	json_t *namespaces; /* as from namespaces_ask(); NULL: the leader has not listed them */
-	int64_t certificate_until_s; /* the user's; 0: there is none */
+	int64_t certificate_until_s; /* expiry of the user's certificate; 0: there is none */
 	struct key_copies keys;
 	struct err network; /* of container_network_check() */
 	unsigned hosts_n;

@@ -125,7 +125,8 @@ static int send_files(struct adding *a, struct err *e)
 		fprintf(stderr, "%s: its files are in %s%s\n", a->plan.node.name, a->plan.node.dir,
 			text);
 	}
-	/* The host now has the file that marks the node as new. It must not be used twice. */
+	/* The host now has the file that marks the node as new. Delete the local copy, so that the
+	 * file cannot be used twice. */
 	snprintf(data, sizeof data, "%s/data", a->plan.files.dir);
 	if (rc == 0)
 		cleanup_remove(data);

@@ -33,7 +33,7 @@ struct container_info {
 	unsigned restarts;
 	char networks[512]; /* ",NAME=ADDRESS,NAME=ADDRESS,"; no addresses while it is down */
 	char image[CONF_TEXT_MAX];     /* its id, not its name */
-	char directory[CONF_PATH_MAX]; /* mounted as the node's */
+	char directory[CONF_PATH_MAX]; /* the host directory that is mounted into it */
 	bool is_strange;	       /* a container of this name, but of another cluster's node */
 };
 
@@ -287,7 +287,8 @@ static int start(const struct conf_node *node, struct control_started *ret_start
 	return s.name[0] ? start_existing(node, &s, e) : container_run(node, &directory, e);
 }
 
-/* An engine starts a container again that has ended by itself. */
+/* Implements control_ops.ended. The engine restarts a container that exits, so a restart also
+ * counts as an end; the container is then stopped. */
 static bool ended(const struct conf_node *node, const struct control_started *started,
 		  char *ret_how, size_t size)
 {

@@ -65,7 +65,7 @@ struct control_log {
 struct control_ops {
 	const char *name;
 	uint64_t look_every_ms; /* interval for polling while waiting */
-	bool is_slow; /* to look takes much longer than to ask the node over the network */
+	bool is_slow;		/* `look` takes much longer than an RPC to the node */
 	void (*look)(const struct conf_node *node, struct control_look *ret_look);
 	/* Whether this process, found earlier by look or signal, still holds any resource. The pid
 	 * file may be removed before the process has ended. */

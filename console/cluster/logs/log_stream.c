@@ -20,7 +20,8 @@
 #define CHUNK_BYTES 65536
 #define LINE_BYTES_MAX (CHUNK_BYTES - 1)
 #define WHEN_BYTES 24
-#define EVENT_IDS_MAX 100000 /* then all are forgotten, and an event may be shown again */
+/* At this size the set of shown events is cleared, so an event may be shown again. */
+#define EVENT_IDS_MAX 100000
 #define LIVENESS_KEPT (2 * CONF_NODES_MAX)
 
 struct log_source {

@@ -19,8 +19,8 @@ struct copy_work {
 	struct fstree tree;
 	struct fstree_count count;
 	struct progress progress;
-	bool here;   /* put: the sources' paths are of this machine */
-	bool failed; /* something is not in `count` */
+	bool here;   /* put: the sources are local paths */
+	bool failed; /* a source was rejected, which count.problems does not include */
 	uint64_t begin_ms;
 	const char **paths; /* of arguments, without the file system */
 	struct fs_place *places;
@@ -266,7 +266,7 @@ static int run_get(struct cli *cli)
 		return cli_usage(cli, "'%s' is in a file system; 'get' copies to this machine", to);
 	begin(&w, cli, cli_flag(cli, "recursive") ? FSTREE_RECURSIVE : 0);
 	rc = take_paths(&w, cli->argv, n, &e);
-	/* The root has no name: what is in it is meant, as with "directory/.". */
+	/* The root has no name to copy it under, so copy its contents, as for "directory/.". */
 	for (int i = 0; i < n && !rc; i++) {
 		const char *slash = strrchr(cli->argv[i], '/');
 		bool contents = !w.places[i].path[0] || (slash && strcmp(slash, "/.") == 0);

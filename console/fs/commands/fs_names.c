@@ -6,18 +6,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define PAGE 500		  /* entries of one request, and files of the next */
+#define PAGE 500 /* entries per listing request; one more request reads their maps */
 #define DIRS_BYTES_MAX (1u << 30) /* of paths that are still to be read */
 
-/* A directory that is still to be read: its inode, then its path with a NUL. */
+/* A depth-first walk, with a stack of the directories that are still to be read. */
 struct names_walk {
 	struct fs_run *run;
-	struct buf dirs; /* the last one comes next */
-	struct buf ends; /* where each begins: size_t */
+	struct buf dirs; /* the stack; each item is an inode number, then a path */
+	struct buf ends; /* the offset (size_t) of each item in `dirs` */
 	fs_names_wanted *wanted;
 	fs_names_found *found;
 	void *ctx;
-	bool is_wanted; /* the current file */
+	bool is_wanted; /* `wanted` accepted a piece of the current file */
 };
 
 static void push(struct names_walk *w, uint64_t ino, struct slice path)

@@ -166,7 +166,8 @@ static void add_row(struct fs_rows *rows, const struct fs_place *p, const char *
 	fs_rows_add(rows, row);
 }
 
-/* What is small enough is in the metadata, which every node has. */
+/* Adds a row for each node that holds part of the file. A small file is stored inline in the
+ * metadata, so every node has all of it. */
 static void add_rows(const struct cli *cli, struct fs_rows *rows, const struct fs_place *p,
 		     const struct file_holders *h)
 {
@@ -183,7 +184,7 @@ static void add_rows(const struct cli *cli, struct fs_rows *rows, const struct f
 	}
 }
 
-/* Returns the exit code that fits. */
+/* Warns of bytes that are lost or have too few copies. Returns the exit code. */
 static int warn(const struct fs_place *p, const struct file_holders *h)
 {
 	char few[16], none[16];

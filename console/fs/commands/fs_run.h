@@ -16,11 +16,11 @@
 
 struct fs_run {
 	struct cli *cli;
-	struct volume *volume; /* that was used last; NULL: none yet */
+	struct volume *volume; /* the file system in use; NULL: none yet */
 	struct fs_content *content;
 	struct buf body; /* of the last answer */
 	int code;	 /* the command's exit code so far */
-	bool over;	 /* going on makes no sense */
+	bool over;	 /* after a fatal error: skip the remaining arguments */
 };
 
 void fs_run_init(struct fs_run *r, struct cli *cli);

@@ -161,8 +161,8 @@ static void take_bad(struct verify_page *p, size_t i, bool needed, uint32_t sour
 	}
 }
 
-/* Records that copies which the metadata call bad are good, as far as they are needed. The others
- * were moved away on purpose. */
+/* If a copy is recorded as bad but was verified as good, records it as good again, until the chunk
+ * has `wanted` copies. Further ones stay bad: they were moved away on purpose. */
 static void take_recovered(struct verify_page *p, size_t i, uint32_t wanted)
 {
 	const struct fs_chunk *c = &p->chunks[i];

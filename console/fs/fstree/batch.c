@@ -6,8 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OPS_WORTH 256	       /* a request is sent when it has so many operations */
-#define BYTES_WORTH (1u << 20) /* or bytes, and none is under way */
+/* A request is sent once it has this many operations or bytes, and no other is in flight. */
+#define OPS_WORTH 256
+#define BYTES_WORTH (1u << 20) /* of encoded operations */
 #define PIECES_MAX 16000       /* the store's limit for one request */
 
 struct op_group {

@@ -42,8 +42,8 @@ struct get {
 	unsigned requests;		  /* under way */
 	struct get_file *files;
 	unsigned files_n;
-	unsigned parts; /* of files, that were asked for */
-	size_t bytes;	/* in them */
+	unsigned parts; /* parts of files that are being downloaded */
+	size_t bytes;	/* the total size of these parts */
 	struct get_links *links;
 	struct buf dirs; /* attributes to set on the directories at the end */
 };

@@ -6,18 +6,18 @@
 #include "console/fs/fstree/run.h"
 
 struct fstree_place {
-	uint64_t directory;	      /* that has the name; 0: there is none */
+	uint64_t directory;	      /* the parent directory's inode; 0: there is none */
 	char name[FS_NAME_MAX + 1];   /* "": the root, or a path that ends with dots */
-	int error;		      /* of the path as a whole */
-	struct fs_attr attr;	      /* if it is 0 */
+	int error;		      /* errno from resolving the whole path */
+	struct fs_attr attr;	      /* valid if `error` is 0 */
 	char target[FS_PATH_MAX + 1]; /* of a symbolic link */
 };
 
-/* `follow`: a symbolic link at its end too. */
+/* Resolves a path. `follow`: also follow a symbolic link in its last component. */
 int fstree_find(struct fstree_run *r, const char *path, bool follow, struct fstree_place *ret_place,
 		struct err *e);
 
-/* The last name of a path, without slashes behind it; n 0: there is none. */
+/* The last component of a path, without trailing slashes; empty if there is none. */
 struct slice fstree_last_name(const char *path);
 
 #endif

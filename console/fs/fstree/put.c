@@ -24,11 +24,11 @@ static size_t path_add(struct put *p, const char *name)
 
 /* --- one directory --- */
 
-/* Some names of a directory, and what is there under the same names. */
+/* A batch of names from a source directory, and the destination's entries with these names. */
 struct put_names {
 	struct buf text; /* each ended by a NUL */
 	unsigned n;
-	struct fs_attr there[NAMES_AT_ONCE]; /* ino 0: nothing */
+	struct fs_attr there[NAMES_AT_ONCE]; /* ino 0: not in the destination */
 };
 
 /* false: the directory has no more. */
@@ -242,7 +242,7 @@ static void put_source(struct put *p, const char *from, const struct fstree_plac
 		fstree_problem(&p->run, from, "%s", strerror(errno));
 		return;
 	}
-	/* As with cp, -r keeps a symbolic link, and without it the file is meant. */
+	/* As with cp, a symbolic link is copied as a link with -r, and followed without it. */
 	if (!(p->run.t->flags & FSTREE_RECURSIVE) && S_ISLNK(st.st_mode))
 		real = realpath(from, NULL);
 	if (to->error == 0 && S_ISDIR(to->attr.mode)) {
@@ -257,7 +257,7 @@ static void put_source(struct put *p, const char *from, const struct fstree_plac
 	free(real);
 }
 
-/* Is this a destination for so many sources? */
+/* Checks that `to` is a valid destination for n sources: several need a directory. */
 static int check_place(const struct fstree_place *place, size_t n, const char *to, struct err *e)
 {
 	bool is_dir = place->error == 0 && S_ISDIR(place->attr.mode);

@@ -17,14 +17,14 @@ struct put_upload {
 	struct put *put;
 	struct put_place at;
 	char name[FS_NAME_MAX + 1]; /* at.name */
-	char temp[FSTREE_TEMP_MAX]; /* "", or it was made under this name, with its first pieces */
+	char temp[FSTREE_TEMP_MAX]; /* its temporary name (see write_early), or "" */
 	char *path;
 	uint64_t ino, size;
 	struct stat st;
 	struct buf attributes, pieces;
 	unsigned pieces_n;
 	unsigned pending; /* parts that are not stored yet, and unanswered early writes */
-	bool read;	  /* to its end */
+	bool read;	  /* the source has been read to its end */
 	bool broken;
 };
 

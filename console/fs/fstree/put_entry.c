@@ -39,7 +39,7 @@ struct fs_op put_make_op(const struct put *p, const struct stat *st, uint64_t in
 	};
 }
 
-/* --- at its place --- */
+/* --- creating an entry at its destination --- */
 
 enum item_kind { ITEM_FILE, ITEM_DIR, ITEM_MORE };
 

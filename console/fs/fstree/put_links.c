@@ -5,15 +5,15 @@
 
 #define BUCKETS 4096
 
-/* A file with several names. */
+/* A source file with several hard links. */
 struct linked {
 	struct linked *next;
 	dev_t device;
 	ino_t number;
-	uint64_t ino; /* there */
+	uint64_t ino; /* the inode number of its copy in the destination */
 };
 
-/* Another name, which is made at the end. */
+/* A further hard link to such a file, created at the end of the run. */
 struct put_link {
 	struct put_link *next;
 	uint64_t ino;

@@ -28,7 +28,7 @@ struct fstree_run {
 	struct err failed; /* code not 0: nothing more can be done */
 	uint64_t session;
 	uint64_t mark;	/* random, for temporary names */
-	unsigned temps; /* given out */
+	unsigned temps; /* number of temporary names generated */
 };
 
 int fstree_begin(struct fstree_run *r, const struct fstree *t, struct err *e);

@@ -31,10 +31,10 @@ void budget_init(struct budget *b);
 
 /* A blob whose content the caller fills in. NULL: no memory. */
 struct blob *budget_blob(struct budget *b, uint32_t room_bytes);
-/* Takes back a reference, and lets parked ones go. */
+/* Releases the blob and its share of the budget. Resumes parked writers if there is space now. */
 void budget_give_back(struct budget *b, struct blob *blob, uint32_t room_bytes);
 bool budget_is_full(struct budget *b);
-/* Calls p->go once there is room; at once if there is. It must take no lock. */
+/* Calls p->go once the budget is no longer exceeded, perhaps at once. p->go must take no lock. */
 void budget_park(struct budget *b, struct parked *p);
 
 #endif

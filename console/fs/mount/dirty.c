@@ -44,7 +44,7 @@ bool dirty_take_bytes(struct dirty *d, struct inode *i)
 {
 	uint32_t bytes = count_small(i), at = 0;
 	bool upgraded = i->mount->upgraded, ranges = upgraded && !i->appending;
-	/* A bunch of their own, so that they do not keep the memory of `filling`. */
+	/* Copy the bytes to a new bunch, so that they do not keep `filling` in memory. */
 	struct bunch *b = bytes ? bunch_here(i->mount, NULL, bytes) : NULL;
 
 	if (!b)
@@ -107,7 +107,7 @@ int dirty_take_pieces(struct dirty *d, struct inode *i)
 		if (x->state == EXTENT_DIRTY && x->bunch->state == BUNCH_STORED)
 			take_piece(d, x, appends ? i->cluster.size : 0);
 		else if (x->state == EXTENT_DIRTY && i->appending)
-			break; /* later ones must not overtake it */
+			break; /* later appends must not be saved before this one */
 	}
 	if (d->bunches_n)
 		d->op.verb = appends ? FS_APPEND : FS_WRITE;

@@ -37,11 +37,11 @@ struct bunch {
 	enum bunch_state state; /* guarded by the file's lock, as all that follows */
 	struct blob *bytes;	/* NULL: only on the nodes */
 	uint32_t used, room;
-	uint64_t born; /* the file's count of changes when this was begun */
+	uint64_t born; /* inode.changes when the bunch was created */
 	struct fs_piece piece;
 	bool named;	     /* the metadata refer to it */
 	struct inode *owner; /* while it is being stored; one reference */
-	uint32_t errors;     /* the owner's at that time */
+	uint32_t errors;     /* owner->errors when storing began */
 };
 
 /* Empty, to be filled. NULL: no memory. */
@@ -70,17 +70,18 @@ struct extents {
 };
 
 void extents_done(struct extents *x);
-/* The first extent that ends behind `offset`; x->n: none does. */
+/* The index of the first extent that ends after `offset`; x->n if there is none. */
 size_t extents_find(const struct extents *x, uint64_t offset);
-/* So that the next clear or put cannot fail. false: no memory. */
+/* Reserves space for `more` extents, so that the next clear or put cannot fail. false: no
+ * memory. */
 bool extents_reserve(struct extents *x, size_t more);
-/* Removes what lies between. Needs room for one more. */
+/* Removes the byte range [from, to). Needs one reserved extent. */
 void extents_clear(struct extents *x, uint64_t from, uint64_t to);
-/* In place of what was there; adds a reference. Needs room for two more. */
+/* Inserts an extent, replacing what it overlaps; adds a reference. Needs two reserved extents. */
 void extents_put(struct extents *x, const struct extent *new);
-/* The same, but only where there is no extent yet. Needs room for one more than there are. */
+/* The same, but fills only the gaps between existing extents. Needs x->n + 1 reserved extents. */
 void extents_put_below(struct extents *x, const struct extent *new);
-/* Removes all of the states whose bits are set. */
+/* Removes all extents whose state is in the bit mask `states`. */
 void extents_drop(struct extents *x, unsigned states);
 
 #endif

@@ -18,9 +18,9 @@ struct handle {
 	int flags;
 	bool direct;   /* it bypasses the page cache */
 	bool dropping; /* the kernel may not have dropped the old pages at its open yet */
-	/* The inode's counts when it was opened, and when a write and an fsync last returned. */
+	/* inode.errors at the open, and when a write and an fsync last returned. */
 	uint32_t errors_begin, errors_written, errors_synced;
-	uint32_t locks_lost; /* the inode's count when it was opened */
+	uint32_t locks_lost; /* inode.locks_lost at the open */
 	bool lost_lock;	     /* locks.h */
 };
 

@@ -71,41 +71,41 @@ struct inode {
 
 	/* locks.c */
 	struct owner *owners;
-	uint64_t lock_session; /* in which they hold their locks; 0: none does */
-	uint32_t locks_lost;   /* how often that session has ended */
+	uint64_t lock_session; /* the session that holds the owners' locks; 0: no locks */
+	uint32_t locks_lost;   /* how often locks were lost because their session ended */
 	uint32_t releasing;    /* locks of closed descriptors that the cluster may still have */
 
 	/* pages.c */
 	bool may_be_mapped;	/* it has been opened for reading and writing */
 	uint32_t dropping;	/* the kernel may have old pages until this is 0 */
 	uint32_t bypassing;	/* direct writes that wait for pages to be dropped */
-	uint64_t uncached_from; /* it has no pages from this offset on */
+	uint64_t uncached_from; /* the kernel caches no pages from this offset on */
 	/* Another host has extended the file, and a page from here on may end in zeros instead of
 	 * those bytes. UINT64_MAX: none does. `extended` counts such changes. */
 	uint64_t padded_from, extended;
 	uint64_t reads_begun, reads_ended;
 
 	struct extents extents;
-	uint64_t known_from, known_to; /* elsewhere the cluster must be asked for its extents */
-	bool mapping;		       /* it is being asked, from mapping_from on */
+	uint64_t known_from, known_to; /* the range whose extents are known without asking */
+	bool mapping;		       /* an FS_MAP from mapping_from on is in flight */
 	uint64_t mapping_from, mapping_us;
-	struct inode_waiter *readings; /* that wait for the answer */
+	struct inode_waiter *readings; /* reads that wait for that map */
 
 	/* Unsaved changes. */
 	uint64_t changes, saved, wanted, going;
-	uint64_t since_ms; /* the first unsaved change */
-	uint64_t session;  /* in whose name they will be saved */
+	uint64_t since_ms; /* time of the first unsaved change */
+	uint64_t session;  /* the session under which the changes will be saved */
 	struct pending_create making;
 	struct bunch *filling;
 	bool appending;
-	bool truncates;	    /* before anything is written */
+	bool truncates;	    /* the save truncates the file before it writes */
 	bool unprivileged;  /* the writes clear setuid and setgid */
 	uint32_t set;	    /* the fs_fields of `attr` that were set */
 	bool busy;	    /* a request is on its way */
-	uint32_t scattered; /* extents that were added since the last save */
+	uint32_t scattered; /* extents added, counted for WRITE_SCATTERED_MAX */
 	struct inode_waiter *waiting;
 	struct inode_waiter *learning; /* of struct learning */
-	int error;		       /* the last one, and how many there were */
+	int error;		       /* the last save error; `errors` counts them */
 	uint32_t errors;
 };
 

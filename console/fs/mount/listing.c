@@ -48,7 +48,7 @@ struct dir_listing {
 	struct dir_page *pages; /* the last one may not have been read yet */
 	size_t n;
 	size_t bytes;
-	size_t asking; /* SIZE_MAX: none */
+	size_t asking; /* the page being requested; SIZE_MAX: none */
 	uint64_t asked_us;
 	int error;
 	/* The kernel's request that waits for a page. */

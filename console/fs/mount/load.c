@@ -106,7 +106,7 @@ void load_take_map(struct inode *i, const struct fs_reply *r, uint64_t from, uin
 	bool good = true;
 
 	if (i->gone || pages_version(&r->attr) != pages_version(&i->cluster))
-		return; /* a later answer was here first */
+		return; /* the map is not for the file's current version */
 	if (from > i->known_to || from + length < i->known_from) {
 		inode_forget_map(i);
 		i->known_from = i->known_to = from;

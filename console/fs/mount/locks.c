@@ -12,10 +12,10 @@
 #include <stdlib.h>
 #include <sys/file.h>
 
-/* A change of a lock. It goes through flush, send, and for a new lock revalidate, to `answer`. */
+/* A lock or unlock request. Its steps: flush, send, revalidate (new locks only), answer. */
 struct mount_lock {
 	struct learning learning;
-	struct mount_lock *next; /* among those that pause */
+	struct mount_lock *next; /* in the list of requests that wait for a retry */
 	struct mount *mount;
 	struct inode *inode;
 	struct handle *handle; /* NULL: it has been released */
@@ -24,7 +24,7 @@ struct mount_lock {
 	fuse_req_t req;
 	void (*then)(void *ctx);
 	void *ctx;
-	bool sleeps, recorded; /* the cluster may know that it waits */
+	bool sleeps, recorded; /* recorded: the cluster may list it as a waiter */
 	atomic_bool interrupted;
 	int error;
 	uint32_t tries, pause_ms;
@@ -309,7 +309,7 @@ static void retry(struct mount_lock *k)
 		send(k);
 }
 
-/* Takes out the next one whose time has come, or says when to look again. */
+/* Removes and returns a request whose retry is due. NULL: none is, until *ret_due_ms. */
 static struct mount_lock *take_due(struct mount_locks *l, uint64_t *ret_due_ms)
 {
 	uint64_t now_ms = clock_mono_ms();

@@ -82,7 +82,7 @@ void lookup_last(struct mount *m, pid_t thread, bool take, struct mount_lookup *
 	*ret_lookup = t->last;
 	if (take) {
 		if (t->last.source == LOOKUP_ASKED && t->last.attr.ino && t->walk.found)
-			t->walk.found--; /* it was not for a stat */
+			t->walk.found--; /* the lookup was not for a stat, so do not count it */
 		t->last.source = LOOKUP_NONE;
 		t->last.data = NULL;
 	} else {

@@ -24,7 +24,7 @@
 
 enum { EXIT_MOUNT_USAGE = 1, EXIT_MOUNT_FAILED = 32 };
 
-/* The command line's library wants to know them (console/cli/command.h). */
+/* The command-line library requires this table (console/cli/command.h); here it is empty. */
 const struct command *const commands[] = {NULL};
 const struct cli_ports cli_ports = {.complete_members = members_complete, .explain = reach_explain};
 
@@ -181,7 +181,8 @@ int main(int argc, char **argv)
 		return 0;
 	cli.config = a.config[0] ? a.config : NULL;
 	foreground = a.foreground;
-	/* Memory that was used goes back to the system, and few threads share it. */
+	/* Limit malloc's arenas, and mmap large blocks so that freeing returns them to the
+	 * system. */
 	mallopt(M_ARENA_MAX, 2);
 	mallopt(M_MMAP_THRESHOLD, 256 << 10);
 	if (!foreground) {

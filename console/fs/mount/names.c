@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* An ask for a->op. NULL: the kernel has been answered. */
+/* Creates the request for `op`. NULL: that failed, and the kernel has been sent the error. */
 static struct mount_request *begin(fuse_req_t req, ask_answer *answer, struct fs_op op,
 				   const char *name, const char *to_name)
 {

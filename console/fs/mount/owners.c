@@ -104,7 +104,8 @@ bool owners_take(struct handle *h, struct fs_op *ret_unlock)
 					     .flags = o.flock ? FS_FLOCK : 0,
 					     .number = o.number,
 					     .session = i->lock_session};
-		/* The kernel may have given the number to a new description already. */
+		/* The kernel may have reused the owner number for a new open file description. That
+		 * owner then inherits the range, since an unlock would release its locks too. */
 		struct owner *heir = i->owners;
 		while (heir && !is_named(heir, ret_unlock))
 			heir = heir->next;

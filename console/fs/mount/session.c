@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #define READ_AHEAD_KB 16384
-#define BACKGROUND 48 /* reads ahead at the same time */
+#define BACKGROUND 48 /* concurrent background requests, such as read-ahead */
 #define REQUEST_BYTES (1u << 20)
 
 static void op_init(void *ctx, struct fuse_conn_info *conn)

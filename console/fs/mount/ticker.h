@@ -1,19 +1,18 @@
-/* The thread that saves what has been unsaved for a while, and stores what is in memory when that
- * is short.
- */
+/* The background thread that saves changes after a delay, and stores buffered data on the nodes
+ * when memory is low. */
 #ifndef DROVER_CONSOLE_FS_MOUNT_TICKER_H
 #define DROVER_CONSOLE_FS_MOUNT_TICKER_H
 
 #include "console/fs/mount/inode.h"
 
 #define TICKER_MS 10
-#define TICKER_MAKE_MS 10   /* a new file is told to the cluster */
-#define TICKER_SAVE_MS 2000 /* and its contents */
+#define TICKER_MAKE_MS 10   /* delay until a new file is created on the cluster */
+#define TICKER_SAVE_MS 2000 /* delay until unsaved changes are saved */
 
 int ticker_start(struct mount *m, struct err *e);
-/* Memory is short. */
+/* Tells the thread that memory is low, so that it stores buffered data now. */
 void ticker_press(struct mount *m);
-/* Saves everything, for at most so long. false: there is something left. */
+/* Saves everything, waiting at most wait_ms. false: some changes are still unsaved. */
 bool ticker_save_all(struct mount *m, uint32_t wait_ms);
 
 #endif

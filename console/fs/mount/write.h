@@ -9,7 +9,8 @@
 
 #include "console/fs/mount/inode.h"
 
-#define WRITE_SCATTERED_MAX 1024 /* new extents: then they are saved at once */
+/* A file is saved at once each time that writes have added more than this many extents. */
+#define WRITE_SCATTERED_MAX 1024
 
 void write_operations(struct fuse_lowlevel_ops *ops);
 
