@@ -84,7 +84,7 @@ static void put(struct search *s, const char *text, size_t n)
 	s->text[s->len] = 0;
 }
 
-/* Control characters, and non-ASCII bytes of blobs, are shown as \\xFF. */
+/* Control characters, and non-ASCII bytes of blobs, are shown as \xFF. */
 static void put_value(struct search *s, const char *declared, sqlite3_value *v)
 {
 	char hex[5], room[DECIMAL_TEXT_MAX];
