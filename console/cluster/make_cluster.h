@@ -42,14 +42,6 @@ int make_cluster_write(const struct cluster_conf *c, struct err *e);
 /* Whether something else listens on an address of one of its nodes now, and on which. */
 bool make_cluster_taken(const struct make_options *o, char ret_address[CONF_ADDRESS_MAX]);
 
-/* Fills the request for a node's certificate, except for the keys. It names the node's addresses
- * in cluster.ini, its ssh host, and where `a` (may be NULL) listens for HTTP and MySQL. The request
- * points into node, a and *ret_hosts. */
-struct cert_request;
-struct make_hosts {
-	char ssh[CONF_TEXT_MAX + 2];
-};
-
 /* Makes the data directory of a new cluster's founding member, with the file `founding` in it. An
  * agent with an empty data directory votes at once only if it finds that file: without it, the
  * agent may be a member that has lost its data and the votes it gave. Only for clusters in which no

@@ -7,6 +7,13 @@
 /* Makes the cluster's authority, its key and its own certificate, unless it exists. ERR_NOT_FOUND:
  * it exists, but its key is elsewhere. */
 int make_authority(const struct cluster_conf *c, struct err *e);
+struct cert_request;
+struct make_hosts {
+	char ssh[CONF_TEXT_MAX + 2];
+};
+/* Fills the request for a node's certificate, except for the keys. It names the node's addresses
+ * in cluster.ini, its ssh host, and where `a` (may be NULL) listens for HTTP and MySQL. The request
+ * points into node, a and *ret_hosts. */
 void make_node_request(const struct conf_node *node, const struct agent_conf *a,
 		       struct make_hosts *ret_hosts, struct cert_request *ret_request);
 /* Puts into the node's directory what it needs for TLS: the authority's certificate and its own. */

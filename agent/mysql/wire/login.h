@@ -24,7 +24,7 @@ void login_describe(const struct mysql_conn *c, struct ticket *ret_ticket);
 bool login_with_ticket(struct mysql_conn *c, const struct ticket *t);
 /* Sets the session's variables as at a login: the global values, and the client's character set. */
 void login_variables(struct mysql_conn *c);
-/* session_client.variables_changed */
+/* Chooses the character sets again after a SET; the callback `variables_changed` of client.h. */
 void login_choose_charsets(struct mysql_session *s);
 
 #endif

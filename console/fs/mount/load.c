@@ -361,7 +361,8 @@ static void start(struct mount_read *r, struct inode *i, bool direct)
 	pthread_mutex_lock(&i->lock);
 	i->reads_begun++;
 	r->checks_end = direct || !i->asked_us;
-	i->uncached_from = UINT64_MAX; /* any descriptor can fill the cache through mmap */
+	/* The kernel may now cache any page: even a direct descriptor can be mapped with mmap. */
+	i->uncached_from = UINT64_MAX;
 	if (i->appending && r->offset + r->size > i->cluster.size)
 		save_wait(i, &r->waiting, &ready);
 	else

@@ -155,9 +155,9 @@ static void find_groups(struct graph *g, uint32_t mask)
 
 /* --- the shortest way back --- */
 
-/* Searches breadth first for a way from one node to another in the same component. way[] holds the
- * edge by which each node was reached. Returns false if there is no way of fewer than `less` edges,
- * or if there are no steps left. */
+/* Searches breadth first for a way from one node to another in the same component. next[] holds
+ * the edge by which each node was reached. Returns false if there is no way of fewer than `less`
+ * edges, or if there are no steps left. */
 static bool find_way(struct graph *g, uint32_t mask, uint32_t from, uint32_t to, uint32_t less,
 		     uint32_t *steps_left, uint32_t *ret_length)
 {
