@@ -9,6 +9,9 @@
  * Frames that were lost without having been copied are noticed by the namespace's applied index
  * instead (group_meta.h).
  *
+ * The exception is a crash that tears the WAL's header while the WAL is being restarted. Recovery
+ * then drops every frame, but all of them have been copied, so the file is whole.
+ *
  * Call it on the first connection after a start, before any write. Threads: the connection's.
  */
 #ifndef DROVER_AGENT_STORE_SQLITE_WAL_TAIL_H

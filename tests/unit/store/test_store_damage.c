@@ -23,6 +23,7 @@
 #define PAGE 4096
 #define FILE_HEADER 100
 #define WAL_HEADER 32
+#define WAL_SEQUENCE_END 16
 #define FRAME_HEADER 24
 #define FRAME (FRAME_HEADER + PAGE)
 #define BALANCE 8 /* the end of a page, which means nothing */
@@ -549,6 +550,19 @@ static void damage_in_the_wal_of_a_closed_store_loses_no_rows_silently(void **st
 	tell_outcomes();
 }
 
+/* A restart of the WAL writes its sequence number before its salts. */
+static void a_torn_wal_header_is_damage_only_if_the_file_lacks_commits(void **state)
+{
+	(void)state;
+	for (enum specimen i = 0; i < SPECIMENS; i++) {
+		begin_trial(&(struct trial){i, .in_wal = true, .at = WAL_SEQUENCE_END - 1});
+		assert_int_equal(store_is_damaged(f.s), i == PARTLY_COPIED);
+	}
+	catch_up();
+	close_store();
+	is_right_for_plain_sqlite(f.dir);
+}
+
 static void is_lost_without(const char *dir, bool wal)
 {
 	close_store();
@@ -775,6 +789,7 @@ int main(void)
 		TEST(damage_in_the_file_is_reported_or_harmless),
 		TEST(damage_in_the_wal_of_an_open_store_is_reported_or_harmless),
 		TEST(damage_in_the_wal_of_a_closed_store_loses_no_rows_silently),
+		TEST(a_torn_wal_header_is_damage_only_if_the_file_lacks_commits),
 		TEST(a_missing_file_or_wal_is_reported),
 		TEST(a_lost_wal_is_reported_if_another_namespace_delayed_the_checkpoint),
 		TEST(a_missing_file_is_reported_after_a_snapshot),
