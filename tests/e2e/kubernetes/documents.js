@@ -5,7 +5,7 @@
 const assert = require('assert');
 const fs = require('fs');
 const path = require('path');
-const ts = require('typescript');
+const { spawnSync } = require('child_process');
 const yaml = require('yaml');
 
 const modules = path.join(path.dirname(require.resolve('yaml/package.json')), '..');
@@ -41,10 +41,10 @@ function compile(documents, directory) {
 	fs.writeFileSync(program, text.join(''));
 	fs.rmSync(path.join(directory, 'node_modules'), { force: true });
 	fs.symlinkSync(modules, path.join(directory, 'node_modules'));
-	const built = ts.createProgram([program], { noEmit: true, strict: true, types: [], lib: ['lib.es5.d.ts'], skipLibCheck: true,
-		module: ts.ModuleKind.CommonJS, moduleResolution: ts.ModuleResolutionKind.Node10 });
-	const wrong = ts.getPreEmitDiagnostics(built).map((d) => ts.flattenDiagnosticMessageText(d.messageText, ' '));
-	assert.deepStrictEqual(wrong, []);
+	const tsc = spawnSync(path.join(modules, '.bin', 'tsc'), ['--noEmit', '--strict', '--skipLibCheck', '--module', 'preserve', program],
+		{ cwd: directory, encoding: 'utf8' });
+	assert.ifError(tsc.error);
+	assert(tsc.status === 0, tsc.stdout + tsc.stderr);
 }
 
 async function model(document) {
