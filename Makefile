@@ -17,25 +17,27 @@ MAKEFLAGS += --no-builtin-rules
 PREFIX ?= /usr/local
 DESTDIR ?=
 
-# What a fresh Debian 12 or 13 needs to build and run: libc6-dev comes with the libraries, libncurses-dev with
+# Neither Debian 12 nor 13 has GCC 16. This is their compiler that builds drover, as a package and as a command.
+CLANG := clang-22
+# What they need besides the compiler to build and run: libc6-dev comes with the libraries, libncurses-dev with
 # libedit-dev. NNG and mbedTLS ship no pkg-config file; all others do.
-DEBS_BUILD := gcc make pkg-config libsqlite3-dev libzstd-dev libnng-dev libinih-dev libxxhash-dev \
+DEBS_BUILD = $(filter $(CLANG),$(CC)) binutils make pkg-config libsqlite3-dev libzstd-dev libnng-dev libinih-dev libxxhash-dev \
 	libjansson-dev libsodium-dev libmbedtls-dev libmicrohttpd-dev libedit-dev \
 	libssh2-1-dev libyaml-dev libfuse3-dev libpcre2-dev zlib1g-dev
 # The tests declare their own packages: tests/needs.
 DEBS_CHECK = $(shell scripts/check --packages full)
-DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc nodejs npm patch git \
+DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc patch git \
 	libperl-critic-perl
 DEBS_DEB := debhelper
 # The only static archives that the packages of the build do not depend on.
 DEBS_DIST := libunistring-dev libcurl4-gnutls-dev
-DEBS_FUZZ := clang libclang-rt-dev
+DEBS_FUZZ := $(CLANG) libclang-rt-22-dev
 # Those that figures are compared with: only 'make bench' installs them.
 DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server time haproxy
 DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
 # These may have been installed from elsewhere, and Debian's would replace them.
-DEBS_PRESENT = $(shell type node >/dev/null 2>&1 && echo nodejs; type npm >/dev/null 2>&1 && echo npm; \
-	type java >/dev/null 2>&1 && echo default-jre-headless; type javac >/dev/null 2>&1 && echo default-jdk-headless)
+DEBS_PRESENT = $(shell type java >/dev/null 2>&1 && echo default-jre-headless; \
+	type javac >/dev/null 2>&1 && echo default-jdk-headless)
 
 PKGS := sqlite3 libzstd inih libxxhash jansson libsodium libmicrohttpd libpcre2-8 zlib
 PKGS_CONSOLE := libedit ncursesw libssh2 yaml-0.1
@@ -49,7 +51,7 @@ ifneq ($(COV),)
 VARIANT := cov
 else ifneq ($(FUZZ),)
 VARIANT := fuzz
-CC := clang
+CC := $(CLANG)
 else ifneq ($(filter thread,$(SAN)),)
 VARIANT := tsan
 else ifneq ($(SAN),)
@@ -66,7 +68,7 @@ V ?=
 Q := $(if $(V),,@)
 say = $(if $(V),,@echo '  $(1)')
 
-CSTD := -std=c11 -D_GNU_SOURCE -DSQLITE_ENABLE_PREUPDATE_HOOK
+CSTD := -std=c23 -D_GNU_SOURCE -DSQLITE_ENABLE_PREUPDATE_HOOK
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
 	-Wwrite-strings -Wvla -Wundef $(if $(filter-out 0 no,$(WERROR)),-Werror)
 # clang takes a string that is continued on the next line of an array for a missing comma. It also lacks some
@@ -101,7 +103,7 @@ endif
 PKG_CONFIG ?= pkg-config
 HAVE_PKGS := $(shell $(PKG_CONFIG) --exists $(PKGS) 2>/dev/null && echo yes)
 PKG_CFLAGS := $(if $(HAVE_PKGS),$(shell $(PKG_CONFIG) --cflags $(PKGS)))
-ALL_CFLAGS = $(CSTD) $(WARN) $(HARDEN) $(OPT) -I. -pthread $(PKG_CFLAGS) $(CPPFLAGS) $(CFLAGS)
+ALL_CFLAGS = $(CSTD) $(WARN) $(HARDEN) $(OPT) -I. --embed-dir=. -pthread $(PKG_CFLAGS) $(CPPFLAGS) $(CFLAGS)
 ALL_LDFLAGS = $(LDSAN) -pthread -pie -Wl,--as-needed -Wl,-z,relro,-z,now -Wl,-z,noexecstack $(LDFLAGS)
 ALL_LDLIBS := $(if $(HAVE_PKGS),$(shell $(PKG_CONFIG) --libs $(PKGS))) -lnng -lmbedtls -lmbedx509 -lmbedcrypto -lm \
 	$(LDLIBS)
@@ -184,6 +186,8 @@ deps:
 # The npm packages of the tests and of `make lint`, each set in a directory of its own.
 NPM_LOCKS := $(patsubst %,build/%/package-lock.json,clients kubernetes neo4j orms prisma lint)
 $(NPM_LOCKS): build/%/package-lock.json: tests/e2e/%/package-lock.json
+	@node -e 'process.exit(+(parseInt(process.versions.node) < 26))' 2>/dev/null || \
+		{ echo 'the tests of $* need Node.js 26 or later, with npm: install it from nodejs.org' >&2; exit 1; }
 	@cmp -s $< $@ && touch $@ && exit 0; \
 	echo 'npm: installing what the tests of $* need, into $(@D)'; \
 	rm -rf $(@D) && mkdir -p $(@D) && cp $(<D)/package.json $< $(@D) && \
@@ -243,6 +247,7 @@ $(B)/libraries: LIBRARIES = $(PKGS) $(PKGS_CONSOLE) nng mbedtls
 $(B)/libraries-mount: LIBRARIES = fuse3
 $(B)/libraries-mount: | $(B)/libraries
 $(B)/libraries $(B)/libraries-mount:
+	@scripts/deps --compiler $(CC) >&2
 	@PKG_CONFIG='$(PKG_CONFIG)' scripts/deps --libraries '$(LIBRARIES)' $(CC) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS) >&2 || \
 		{ scripts/deps --tell $(DEBS_BUILD) >&2; exit 1; }
 	@mkdir -p $(@D) && touch $@
@@ -272,15 +277,6 @@ $(call obj,$(UNIT_SRC)): private OPT += -O0 -U_FORTIFY_SOURCE -Wno-format-trunca
 
 # mariadb_rpl.h includes other headers from there.
 $(B)/obj/tests/unit/testing/test_client_abi.o: private ALL_CFLAGS += -isystem /usr/include/mariadb
-
-# They hold the text of other files.
-$(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/cluster/control/boot.sh
-$(B)/obj/console/cluster/make_kubernetes.o $(B)/simobj/console/cluster/make_kubernetes.o: console/cluster/kubernetes.yaml
-$(B)/obj/console/testing/load/commands/load_preview.o $(B)/simobj/console/testing/load/commands/load_preview.o: ini/load/shop.yaml
-$(B)/obj/console/admin/doctor/facts.o: console/admin/doctor/host.sh
-$(B)/obj/console/admin/regain/review.o: console/admin/regain/ssh_keys.sh
-$(B)/obj/console/proxy/install/site_ssh.o: console/cluster/control/proxy.sh console/cluster/control/drover-proxy@.service
-$(B)/obj/console/cluster/control/ssh.o $(B)/simobj/console/cluster/control/ssh.o: $(wildcard console/cluster/control/*.sh)
 
 $(COMMON_LIB): $(call obj,$(COMMON_SRC))
 $(AGENT_LIB): $(call obj,$(AGENT_SRC))
@@ -570,10 +566,8 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,GOFMT)
 	$(Q)diff=$$(gofmt -d $(wildcard examples/*.go tests/*/*.go tests/*/*/*.go)) && [ -z "$$diff" ] || { echo "$$diff"; exit 1; }
 	$(call say,ESLINT)
-	$(Q)build/lint/node_modules/.bin/eslint --no-eslintrc --config tests/e2e/lint/eslint.json \
-		--no-ignore $(wildcard tests/*/*.js tests/*/*/*.js)
-	$(Q)build/lint/node_modules/.bin/eslint --no-eslintrc --config tests/e2e/lint/eslint.json \
-		--parser-options=sourceType:module,ecmaVersion:latest examples/*.mjs
+	$(Q)NODE_PATH=build/lint/node_modules build/lint/node_modules/.bin/eslint --config tests/e2e/lint/eslint.config.js \
+		$(wildcard tests/*/*.js tests/*/*/*.js) examples/*.mjs
 	$(call say,MANDOC)
 	$(Q)mandoc -Tlint -Wwarning man/*.[1-8]
 	$(Q)scripts/check_arrows

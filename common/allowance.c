@@ -4,7 +4,7 @@
 
 #define UNLIMITED_BYTES (INT64_MAX / 4)
 
-_Thread_local struct allowance *allowance_current;
+thread_local struct allowance *allowance_current;
 static const _Atomic uint64_t *_Atomic setting;
 
 void allowance_follow_setting(const _Atomic uint64_t *max_bytes)

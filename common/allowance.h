@@ -16,7 +16,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -40,7 +39,7 @@ struct allowance {
 	struct allowance *outer;
 };
 
-extern _Thread_local struct allowance *allowance_current; /* NULL: none */
+extern thread_local struct allowance *allowance_current; /* NULL: none */
 
 /* Any thread: from now on the limit is read from *max_bytes. Until then there is none. */
 void allowance_follow_setting(const _Atomic uint64_t *max_bytes);

@@ -7,7 +7,6 @@
 #ifndef DROVER_COMMON_ARRAY_H
 #define DROVER_COMMON_ARRAY_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

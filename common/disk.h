@@ -22,7 +22,6 @@
 #ifndef DROVER_COMMON_DISK_H
 #define DROVER_COMMON_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/uio.h>

@@ -11,7 +11,7 @@
 #define STATVFS_STUCK_MS 500
 
 struct disk_wait_slot {
-	_Alignas(64) atomic_bool taken;
+	alignas(64) atomic_bool taken;
 	_Atomic uint64_t since_ms; /* from when the operation counts as waiting; 0: there is none */
 	_Atomic uint64_t longest_ms; /* longest wait that has ended since the last sample */
 };
@@ -19,8 +19,8 @@ struct disk_wait_slot {
 static struct disk_wait_slot slots[DISK_WAIT_THREADS_MAX], unsampled;
 static atomic_uint slots_used;
 static pthread_key_t owner;
-static _Thread_local struct disk_wait_slot *own;
-static _Thread_local unsigned depth;
+static thread_local struct disk_wait_slot *own;
+static thread_local unsigned depth;
 
 /* Precise to a few ms, and several times cheaper than clock_mono_ms(). Never 0. */
 static uint64_t coarse_ms(void)

@@ -5,7 +5,6 @@
 #ifndef DROVER_COMMON_GREGORIAN_H
 #define DROVER_COMMON_GREGORIAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct gregorian {

@@ -9,7 +9,6 @@
 #ifndef DROVER_COMMON_HOST_H
 #define DROVER_COMMON_HOST_H
 
-#include <stdbool.h>
 #include <sys/socket.h>
 
 /* Accepts host, host:port, [v6] and [v6]:port, the forms in a Host header or an ini file. False for

@@ -3,6 +3,7 @@
 #include "common/utf8.h"
 
 #include <math.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -166,8 +167,7 @@ static enum json_read read_int(struct json_reader *r, struct slice digits, bool 
 
 	for (size_t k = 0; k < digits.n; k++) {
 		int digit = digits.p[k] - '0';
-		if (__builtin_mul_overflow(i, 10, &i) ||
-		    __builtin_add_overflow(i, minus ? -digit : digit, &i))
+		if (ckd_mul(&i, i, 10) || ckd_add(&i, i, minus ? -digit : digit))
 			return bad(r, "an integer has more than 64 bits");
 	}
 	r->i = i;

@@ -5,8 +5,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 #define LIBCURL_PACKAGE "libcurl4"
 
 enum {

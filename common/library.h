@@ -22,8 +22,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 struct library_symbol {
 	const char *name;
 	void *function; /* address of the pointer that gets the function's address */

@@ -138,7 +138,7 @@ void hub_lose(struct hub *h, hub_loses *loses, void *ctx);
  * ERR_CLOSED now instead of a timeout later. */
 void hub_hang_up(struct hub *h, uint32_t node_id);
 /* Flushes stdio and ends the process with _exit. */
-void link_exit(int status) __attribute__((noreturn));
+[[noreturn]] void link_exit(int status);
 
 struct link_events {
 	void (*opened)(void *ctx, struct link *l);

@@ -13,8 +13,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 /* address is host:port, [v6]:port or *:port. The socket is non-blocking, and `[::]` and `*` accept
  * IPv4 too. ERR_CONFIG, ERR_IO. */
 int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e);

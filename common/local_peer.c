@@ -119,7 +119,7 @@ bool local_peer_owner(int fd, uid_t *ret_uid)
 	/* The kernel gives the same answer for a closed socket and if it was built without this
 	 * feature. The list of all sockets is read only if the kernel has never answered. */
 	static atomic_bool answers;
-	_Alignas(struct nlmsghdr) uint8_t answer[1024];
+	alignas(struct nlmsghdr) uint8_t answer[1024];
 	struct ends ends;
 
 	if (!find_ends(fd, &ends))

@@ -20,7 +20,6 @@
 #ifndef DROVER_COMMON_LOCAL_PEER_H
 #define DROVER_COMMON_LOCAL_PEER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* fd is a TCP connection over loopback, or a Unix socket. */

@@ -16,7 +16,6 @@
 #ifndef DROVER_COMMON_LOG_H
 #define DROVER_COMMON_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LOG_TEXT_BYTES 1024 /* longer texts are truncated */

@@ -15,8 +15,6 @@
 #ifndef DROVER_COMMON_PRESENCE_H
 #define DROVER_COMMON_PRESENCE_H
 
-#include <stdbool.h>
-
 struct presence;
 
 /* Makes *holder refer to `p`, which may be NULL, and releases what it referred to. */

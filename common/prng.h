@@ -4,7 +4,6 @@
 #ifndef DROVER_COMMON_PRNG_H
 #define DROVER_COMMON_PRNG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct prng {

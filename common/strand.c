@@ -11,7 +11,7 @@
 #define VISITS_MAX 32	   /* in one strand_help */
 
 /* The strands that the calling thread has called since strand_gather. */
-static _Thread_local struct {
+static thread_local struct {
 	bool gathers;
 	unsigned n;
 	struct strand *strands[GATHERED_MAX];

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <linux/ioprio.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -39,7 +38,7 @@ static void make_stack_key(void)
 void thread_add_signal_stack(void)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
-	static _Thread_local bool tried;
+	static thread_local bool tried;
 	stack_t stack;
 
 	if (tried)
@@ -95,7 +94,7 @@ int thread_start(pthread_t *ret_thread, const char *name, void *(*run)(void *ctx
 	return failure;
 }
 
-static _Thread_local bool is_low;
+static thread_local bool is_low;
 
 void thread_priority_lower(void)
 {

@@ -2,8 +2,6 @@
 #ifndef DROVER_COMMON_THREAD_PRIORITY_H
 #define DROVER_COMMON_THREAD_PRIORITY_H
 
-#include <stdbool.h>
-
 /* From now on the calling thread gets about a third of the time that others get on a busy
  * processor, and does not preempt a running thread when it wakes. It always gets some time, so that
  * its work does not fall behind for ever. Without the permission for this, nothing happens. */

@@ -5,7 +5,6 @@
 
 #include "common/disk.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct settings;

@@ -5,7 +5,7 @@
 #include "common/err.h"
 
 /* Logs the error under `part`, and ends the process at once. */
-_Noreturn void agent_fatal(const char *part, const struct err *e);
+[[noreturn]] void agent_fatal(const char *part, const struct err *e);
 /* From now on agent_fatal first calls `restart` for an error with REASON_DAMAGED (unusable.h). */
 void agent_fatal_on_damage(void (*restart)(const struct err *why));
 

@@ -12,8 +12,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 #define LOG_QUEUE_LINES 256
 
 /* Call it once. The queue is off at first. */

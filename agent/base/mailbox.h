@@ -9,7 +9,6 @@
 #define DROVER_AGENT_BASE_MAILBOX_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef DROVER_AGENT_BASE_PAUSES_H
 #define DROVER_AGENT_BASE_PAUSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Call it before other threads are started. */

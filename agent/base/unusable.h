@@ -15,8 +15,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 enum unusable_part { UNUSABLE_LOG, UNUSABLE_STORE, UNUSABLE_PARTS };
 
 void unusable_request(enum unusable_part part, const struct err *why);

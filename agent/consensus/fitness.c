@@ -9,7 +9,7 @@
  * completes an operation now and then does not seem to recover. */
 #define STAYS_HUNG (3 * PER_SECOND)
 
-_Static_assert(FACTOR *REMEMBERED_MAX_MS < FITNESS_HUNG_MS, "a hung leader must be replaced");
+static_assert(FACTOR * REMEMBERED_MAX_MS < FITNESS_HUNG_MS, "a hung leader must be replaced");
 
 const char *fitness_reason(enum fitness rank)
 {

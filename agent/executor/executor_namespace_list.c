@@ -52,7 +52,7 @@ static void gone(void *ctx, const struct namespace_list_row *row)
 }
 
 /* The table is missing: the data are from a version that did not have it. */
-static _Noreturn void cannot_read(struct executor *s, const struct err *why)
+[[noreturn]] static void cannot_read(struct executor *s, const struct err *why)
 {
 	struct err e = *why;
 

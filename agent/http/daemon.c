@@ -39,7 +39,7 @@ struct http_daemon {
 };
 
 /* Collects MHD's messages on this thread during start, which explain a failure. */
-static _Thread_local char *reasons;
+static thread_local char *reasons;
 
 static void log_mhd(void *ctx, const char *fmt, va_list ap)
 {

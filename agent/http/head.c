@@ -1,6 +1,5 @@
 #include "agent/http/head.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

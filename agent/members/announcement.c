@@ -17,8 +17,8 @@
 #define UNUSABLE_KEY "unusable"
 
 static const char *const since[] = VERSION_SINCE;
-_Static_assert(sizeof since / sizeof since[0] == VERSION_FEATURES - VERSION_FEATURES_FIRST + 1,
-	       "each level has its release");
+static_assert(sizeof since / sizeof since[0] == VERSION_FEATURES - VERSION_FEATURES_FIRST + 1,
+	      "each level has its release");
 
 const char *const announced_keys[ANNOUNCED_SETTINGS] = {
 	[ANNOUNCED_SHARDS] = "[node] shards",

@@ -38,7 +38,6 @@
 
 #include <jansson.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum feature {

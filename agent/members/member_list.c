@@ -43,9 +43,9 @@ bool member_role_parse(struct slice name, enum member_role *ret_role)
 	return false;
 }
 
-_Static_assert((int)CONF_VOTER == (int)MEMBER_VOTER && (int)CONF_LEARNER == (int)MEMBER_LEARNER &&
-		       (int)CONF_REPLICA == (int)MEMBER_REPLICA,
-	       "agent.ini's roles are the member list's");
+static_assert((int)CONF_VOTER == (int)MEMBER_VOTER && (int)CONF_LEARNER == (int)MEMBER_LEARNER &&
+		      (int)CONF_REPLICA == (int)MEMBER_REPLICA,
+	      "agent.ini's roles are the member list's");
 
 int member_list_new(struct member_list **ret_members, const struct agent_conf *conf, struct err *e)
 {

@@ -10,7 +10,7 @@
 #define PASSWORD_LEAST 1
 #define SECOND_AT (LOGIN_SECRET_BYTES + LOGIN_LINEAGE_BYTES)
 
-_Static_assert(LOGIN_SECRET_BYTES == 1 + 20 + 32 + crypto_pwhash_STRBYTES, "as the header says");
+static_assert(LOGIN_SECRET_BYTES == 1 + 20 + 32 + crypto_pwhash_STRBYTES, "as the header says");
 
 static void hash_native(struct slice password, uint8_t *ret_hash)
 {

@@ -5,8 +5,6 @@
 #ifndef DROVER_AGENT_NODE_COMPACT_H
 #define DROVER_AGENT_NODE_COMPACT_H
 
-#include <stdbool.h>
-
 struct service;
 
 /* For each group: all but the newest wal_keep_entries entries may be removed, and those in segments

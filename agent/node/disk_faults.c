@@ -19,7 +19,7 @@ static struct faults *_Atomic filter;
 static struct disk with_faults;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static _Atomic uint64_t synced_ms;
-static _Thread_local uint64_t unsynced_bytes; /* written by this thread since its last sync */
+static thread_local uint64_t unsynced_bytes; /* written by this thread since its last sync */
 
 void disk_faults_by(struct faults *f)
 {

@@ -8,7 +8,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The space that the file occupies; 0 if there is none. */

@@ -13,7 +13,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raise;

@@ -11,8 +11,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 /* For any error that has its number. */
 void error_as_mysql(struct err *e);
 /* For an error of the planner. */

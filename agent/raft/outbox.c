@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-_Static_assert((RAFT_PEERS_MAX - 1) * 5 <= RAFT_MESSAGES_MAX, "outbox.h counts five to a peer");
+static_assert((RAFT_PEERS_MAX - 1) * 5 <= RAFT_MESSAGES_MAX, "outbox.h counts five to a peer");
 
 struct raft_message *raft_outbox_add(const struct raft *r, struct raft_update *up,
 				     enum raft_message_kind kind, raft_id to)

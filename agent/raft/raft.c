@@ -187,7 +187,7 @@ static void snapshot_sent(struct raft *r, const struct raft_event *ev)
 		raft_peer_snapshot_sent(r, p, ev);
 }
 
-static void unreachable(struct raft *r, const struct raft_event *ev)
+static void note_unreachable(struct raft *r, const struct raft_event *ev)
 {
 	struct raft_peer *p = raft_peer_find(r, ev->peer);
 
@@ -227,7 +227,7 @@ static void dispatch(struct raft *r, const struct raft_event *ev, struct raft_up
 		sent(r, ev);
 		break;
 	case RAFT_EV_UNREACHABLE:
-		unreachable(r, ev);
+		note_unreachable(r, ev);
 		break;
 	case RAFT_EV_CHANGE_CONFIG:
 		raft_lead_change(r, ev, up);

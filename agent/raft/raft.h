@@ -39,7 +39,6 @@
 #ifndef DROVER_AGENT_RAFT_RAFT_H
 #define DROVER_AGENT_RAFT_RAFT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,8 +6,6 @@
 #ifndef DROVER_AGENT_REQUEST_FILE_LIMITS_H
 #define DROVER_AGENT_REQUEST_FILE_LIMITS_H
 
-#include <stdbool.h>
-
 /* Whether this node has executed a file operation that writes since the last call. */
 bool file_limits_were_consulted(void);
 /* While `full`, operations that need space fail with ENOSPC. */

@@ -130,7 +130,7 @@ static int await_permission(const char *why, struct err *e)
 
 /* --- the restart --- */
 
-static _Noreturn void execute_anew(void)
+[[noreturn]] static void execute_anew(void)
 {
 	char path[PATH_MAX] = "";
 	sigset_t blocked;

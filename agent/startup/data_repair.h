@@ -18,8 +18,6 @@
 
 #include "common/config/conf.h"
 
-#include <stdbool.h>
-
 #define DATA_REPAIR_WAIT_MS 30000
 
 struct node;

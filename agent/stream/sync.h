@@ -13,7 +13,6 @@
 
 #include "common/prng.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SYNC_PAUSE_MIN_MS 1000

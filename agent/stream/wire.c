@@ -15,7 +15,7 @@ enum { ITEM_ENTRY = 1, ITEM_SKIP = 2 };
 #define SUBSCRIBE_COMPRESS 1
 /* The other bits of the flags: the feature level. The first agents send 0 and ignore them. */
 #define SUBSCRIBE_UNDERSTANDS_AT 1
-_Static_assert(VERSION_FEATURES - VERSION_FEATURES_FIRST < 128, "seven bits");
+static_assert(VERSION_FEATURES - VERSION_FEATURES_FIRST < 128, "seven bits");
 
 static int malformed(struct err *e, const char *what)
 {

@@ -14,7 +14,7 @@
 int wal_fill_zero(struct wal *w, struct disk_file *f, uint64_t from, uint64_t to, bool may_quit,
 		  struct err *e)
 {
-	static const _Alignas(DISK_PAST_CACHE_BYTES) uint8_t zeros[ZERO_BYTES];
+	static const alignas(DISK_PAST_CACHE_BYTES) uint8_t zeros[ZERO_BYTES];
 	uint64_t unsynced = 0;
 
 	while (from < to) {

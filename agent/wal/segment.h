@@ -6,7 +6,6 @@
 #ifndef DROVER_AGENT_WAL_SEGMENT_H
 #define DROVER_AGENT_WAL_SEGMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -36,7 +36,6 @@
 #ifndef DROVER_AGENT_WAL_WAL_H
 #define DROVER_AGENT_WAL_WAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,7 @@
 #define FRAMES_BETWEEN_RELEASES 64 /* replies are flushed after this many incoming frames */
 
 /* The blob with the frame that this thread is calling `frame` for. */
-static _Thread_local struct blob *frame_blob;
+static thread_local struct blob *frame_blob;
 
 struct blob *link_keep(struct slice *part)
 {

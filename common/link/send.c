@@ -19,7 +19,7 @@
 #define RUSH_WRITES 16 /* in quick succession */
 
 /* Links with frames from this thread that are not written yet. */
-static _Thread_local struct {
+static thread_local struct {
 	unsigned depth, n;
 	struct link *links[HOLD_LINKS_MAX];
 } hold;

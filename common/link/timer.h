@@ -14,7 +14,6 @@
 #include "common/err.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

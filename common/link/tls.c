@@ -54,7 +54,7 @@ struct nng_tls_engine_conn {
 static pthread_mutex_t list_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct nng_tls_engine_conn *list;
 /* The credentials for the configuration that NNG is creating on this thread. */
-static _Thread_local struct tls *making;
+static thread_local struct tls *making;
 
 static void credentials_unref(struct credentials *c)
 {

@@ -9,7 +9,6 @@
 #include "common/mysql/letters.h"
 #include "common/mysql/weights.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define COLLATION_BINARY 63	 /* of BLOB, and of numbers and dates in results */

@@ -5,8 +5,6 @@
 
 #include "common/buf.h"
 
-#include <stdbool.h>
-
 /* The name by which iconv knows one of MySQL's character sets; NULL: it is UTF-8, or bytes. false:
  * there is no conversion. */
 bool encoding_named(struct slice charset, const char **ret_encoding);

@@ -11,7 +11,7 @@
 struct json_block {
 	struct json_block *next;
 	size_t used, size;
-	_Alignas(16) uint8_t data[];
+	alignas(16) uint8_t data[];
 };
 
 void json_tree_init(struct json_tree *t, size_t bytes_max)

@@ -12,8 +12,6 @@
 
 #include "common/buf.h"
 
-#include <stdbool.h>
-
 /* The setting, and the frame of a register, that list what a statement changes itself. */
 #define SESSION_NOTES_DIRECT "direct"
 

@@ -2,7 +2,7 @@
 
 #include "common/sqlite/column.h"
 
-_Static_assert(MY_BIT == 7 && MY_GEOMETRY == 31, "stored formats include enum my_base");
+static_assert(MY_BIT == 7 && MY_GEOMETRY == 31, "stored formats include enum my_base");
 
 uint32_t column_format_of(struct my_type t)
 {

@@ -108,7 +108,7 @@ void my_type_print(struct my_type t, struct buf *b)
 	case MY_DOUBLE:
 		if (t.scale == MY_SCALE_NONE)
 			break;
-		/* fallthrough */
+		[[fallthrough]];
 	case MY_DECIMAL:
 		buf_printf(b, "(%u,%u)", t.length, t.scale);
 		break;

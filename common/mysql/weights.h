@@ -14,7 +14,6 @@
 
 #include "common/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum weights {

@@ -15,7 +15,6 @@
 #define DROVER_COMMON_PROTO_INCARNATION_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define INCARNATION_DIGITS 18

@@ -317,7 +317,7 @@ int member_token_parse(const char *text, struct member_token *ret_token, struct 
 #define WISH_BYTES (LINK_KEY_BYTES + CERT_TLS_KEY_BYTES)
 #define WISH_BASE64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
-_Static_assert(sodium_base64_ENCODED_LEN(WISH_BYTES, WISH_BASE64) <= CERT_WISH_TEXT_MAX, "room");
+static_assert(sodium_base64_ENCODED_LEN(WISH_BYTES, WISH_BASE64) <= CERT_WISH_TEXT_MAX, "room");
 
 void cert_wish_format(const struct cert_request *r, char *ret_text)
 {

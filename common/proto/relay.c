@@ -5,7 +5,7 @@
 
 /* As a login's capabilities this lacks CAN_PROTOCOL_41, so older nodes reject it. */
 #define HELLO_MAGIC 0x01584450u
-_Static_assert(!(HELLO_MAGIC & CAN_PROTOCOL_41), "a hello is no valid login");
+static_assert(!(HELLO_MAGIC & CAN_PROTOCOL_41), "a hello is no valid login");
 
 void relay_put(struct buf *b, const struct relay_message *m)
 {

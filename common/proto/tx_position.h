@@ -6,7 +6,6 @@
 #ifndef DROVER_COMMON_PROTO_TX_POSITION_H
 #define DROVER_COMMON_PROTO_TX_POSITION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tx_position {

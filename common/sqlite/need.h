@@ -11,7 +11,6 @@
 #include "common/err.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SQLITE_3(minor) (3000000u + 1000u * (minor))

@@ -3,7 +3,6 @@
 #ifndef DROVER_CONSOLE_CLI_HOME_H
 #define DROVER_CONSOLE_CLI_HOME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns the path of drover.ini; false: the user has no home directory. */

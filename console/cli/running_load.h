@@ -9,7 +9,6 @@
 #ifndef DROVER_CONSOLE_CLI_RUNNING_LOAD_H
 #define DROVER_CONSOLE_CLI_RUNNING_LOAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns a descriptor for running_load_end. -1: the file cannot be written, or another test has

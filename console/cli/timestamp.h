@@ -5,7 +5,6 @@
 #ifndef DROVER_CONSOLE_CLI_TIMESTAMP_H
 #define DROVER_CONSOLE_CLI_TIMESTAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* For messages. */

@@ -78,7 +78,7 @@ int mysql_error(struct mysql_link *l, void *statement, struct err *e)
 /* --- connecting --- */
 
 /* The connection that this thread is making, and what is known about it. */
-static _Thread_local struct {
+static thread_local struct {
 	void *connection;
 	bool verify; /* the certificate and the host name */
 	bool written;

@@ -6,8 +6,12 @@
 
 #include <string.h>
 
-SSH_SCRIPT(unit_text, "scripts/droverd@.service");
-SSH_SCRIPT(boot_script, "console/cluster/control/boot.sh");
+static const char unit_text[] = {
+#embed "scripts/droverd@.service"
+	, 0};
+static const char boot_script[] = {
+#embed "console/cluster/control/boot.sh"
+	, 0};
 
 #define SCRIPT_BYTES_MAX 65536
 #define AGENT "kind=droverd prepare="

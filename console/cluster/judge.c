@@ -107,7 +107,7 @@ static unsigned put_missing(struct text *t, const struct cluster_view *view)
 
 static const char *group_name(const struct cluster_view *view, unsigned group)
 {
-	static _Thread_local char label[32];
+	static thread_local char label[32];
 
 	for (uint32_t i = 0; i < view->n; i++) {
 		if (node_group(&view->nodes[i], group))

@@ -2,7 +2,6 @@
 #ifndef DROVER_CONSOLE_CLUSTER_LOG_ERROR_LINE_H
 #define DROVER_CONSOLE_CLUSTER_LOG_ERROR_LINE_H
 
-#include <stdbool.h>
 #include <string.h>
 
 struct log_error_line {

@@ -92,8 +92,8 @@ static bool has_host(const struct cluster_conf *c, const char *prefix, unsigned 
 	return false;
 }
 
-_Static_assert(CONTAINER_NETWORK_FIRST_NODE + CONF_NODES_MAX < CONTAINER_NETWORK_FIRST_DYNAMIC,
-	       "there is always a free address for a node");
+static_assert(CONTAINER_NETWORK_FIRST_NODE + CONF_NODES_MAX < CONTAINER_NETWORK_FIRST_DYNAMIC,
+	      "there is always a free address for a node");
 
 void containers_join(const struct cluster_conf *c, struct conf_node *node)
 {

@@ -18,12 +18,9 @@
 #define PATH_ROOM (CONF_PATH_MAX + 32)
 #define LABEL_MAX 63 /* RFC 1123; namespaces are such labels */
 
-extern const char kubernetes_yaml[];
-__asm__(".pushsection .rodata\n"
-	".global kubernetes_yaml\n"
-	"kubernetes_yaml: .incbin \"console/cluster/kubernetes.yaml\"\n"
-	".byte 0\n"
-	".popsection\n");
+static const char kubernetes_yaml[] = {
+#embed "console/cluster/kubernetes.yaml"
+	, 0};
 
 /* --- what Kubernetes allows --- */
 

@@ -14,7 +14,7 @@ struct position_table {
 	} of[SLOTS];
 	pthread_mutex_t lock;
 };
-_Static_assert(RELAY_GROUPS_MAX <= SLOTS, "more slots need a new VERSION_TRANSFER");
+static_assert(RELAY_GROUPS_MAX <= SLOTS, "more slots need a new VERSION_TRANSFER");
 
 int shared_positions_open(struct shared_positions *s, int take_fd, struct err *e)
 {

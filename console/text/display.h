@@ -12,7 +12,6 @@
 
 #include "common/utf8.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Returns the columns that display_put needs without a limit. */

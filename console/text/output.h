@@ -11,7 +11,6 @@
 #define DROVER_CONSOLE_TEXT_OUTPUT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

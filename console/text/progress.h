@@ -6,7 +6,6 @@
 #ifndef DROVER_CONSOLE_TEXT_PROGRESS_H
 #define DROVER_CONSOLE_TEXT_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct progress {

@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>

@@ -3,7 +3,6 @@
 #ifndef DROVER_CONSOLE_TEXT_WORDS_H
 #define DROVER_CONSOLE_TEXT_WORDS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Splits the line in place; ret_words point into it. Returns the number of words; -1: a quote is

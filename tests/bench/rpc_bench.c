@@ -99,7 +99,7 @@ static void serve_one(void *ctx, struct rpc_call *c)
 	}
 }
 
-static __attribute__((noreturn)) void serve(const char *address)
+[[noreturn]] static void serve(const char *address)
 {
 	struct rpc_server *s;
 	struct err e;

@@ -260,7 +260,7 @@ void process_back(struct memory *before);
 void process_effect(struct process *p, enum effect effect, bool after);
 /* The same in two halves, for effects that can be partial. */
 bool process_dies(struct process *p, enum effect effect, bool after);
-_Noreturn void process_die(struct process *p);
+[[noreturn]] void process_die(struct process *p);
 void process_init(struct process *p, struct world *w, uint32_t id);
 void process_done(struct process *p);
 void process_start(struct process *p);

@@ -10,7 +10,6 @@
 
 #include "common/mark.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 size_t marks_n(void);

@@ -24,7 +24,6 @@
 #ifndef DROVER_TESTS_SIM_SIM_H
 #define DROVER_TESTS_SIM_SIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim_result {

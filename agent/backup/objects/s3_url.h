@@ -10,8 +10,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 /* No field needs escaping in a URL or in XML. */
 struct s3_url {
 	bool plain_http, path_style, style_given;

@@ -22,7 +22,7 @@
 #define LOST \
 	"Its node stopped responding; the run may have been executed in part, and is not repeated"
 
-_Static_assert(RUNNER_SILENT_MS < SCHEDULER_LOST_MS, "a run ends before the next can begin");
+static_assert(RUNNER_SILENT_MS < SCHEDULER_LOST_MS, "a run ends before the next can begin");
 
 enum trouble { FAILING, AHEAD, NO_ZONE, SWITCHED_OFF, TROUBLES_N };
 

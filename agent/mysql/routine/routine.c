@@ -1,5 +1,6 @@
 #include "agent/mysql/routine/routine_state.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 
 const struct routine_frame *routine_frame(const struct routines *r)
@@ -179,7 +180,7 @@ static void count(struct routines *r, const struct code_step *s)
 		routine_refuse(r, 1048, "23000", "A bound of FOR cannot be null");
 		return;
 	}
-	if (s->kind == CODE_COUNT && __builtin_add_overflow(i->i, down ? -1 : 1, &i->i)) {
+	if (s->kind == CODE_COUNT && ckd_add(&i->i, i->i, down ? -1 : 1)) {
 		routine_refuse(r, 1690, "22003", "BIGINT value is out of range");
 		return;
 	}

@@ -2,6 +2,8 @@
 #include "agent/mysql/routine/routine_state.h"
 #include "common/mysql/number.h"
 
+#include <stdckdint.h>
+
 #define DIGITS_MAX 18
 
 static bool variable(const struct routine_frame *f, const struct ast *x, int64_t *ret)
@@ -19,11 +21,11 @@ static bool apply(unsigned word, int64_t a, int64_t b, int64_t *ret)
 {
 	switch (word) {
 	case S_PLUS:
-		return !__builtin_add_overflow(a, b, ret);
+		return !ckd_add(ret, a, b);
 	case S_MINUS:
-		return !__builtin_sub_overflow(a, b, ret);
+		return !ckd_sub(ret, a, b);
 	case S_STAR:
-		return !__builtin_mul_overflow(a, b, ret);
+		return !ckd_mul(ret, a, b);
 	case S_EQ:
 		*ret = a == b;
 		return true;

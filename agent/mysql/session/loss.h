@@ -16,8 +16,6 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_LOSS_H
 #define DROVER_AGENT_MYSQL_SESSION_LOSS_H
 
-#include <stdbool.h>
-
 struct mysql_session;
 
 enum loss {

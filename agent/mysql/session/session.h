@@ -69,7 +69,7 @@ struct session_track {
 	X(int64_t, found_rows, svarint)                                              \
 	X(uint32_t, prepared_ids, varint)                                            \
 	X(struct warnings, warnings, warnings)
-#define SESSION_FIELD(type, name, encoding) __typeof__(type) name;
+#define SESSION_FIELD(type, name, encoding) typeof(type) name;
 
 struct mysql_session {
 	struct mysql_session *next, *previous;

@@ -13,7 +13,6 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_AWAKE_H
 #define DROVER_AGENT_MYSQL_WIRE_AWAKE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/epoll.h>
 

@@ -181,7 +181,7 @@ static bool find_user(struct mysql_conn *c, struct auth_user *ret_user)
 	return users->find && users->find(users->ctx, c->session.account, ret_user);
 }
 
-_Static_assert(AUTH_VOUCH_MAX <= SESSION_INFO_MAX, "the next OK has room for it");
+static_assert(AUTH_VOUCH_MAX <= SESSION_INFO_MAX, "the next OK has room for it");
 
 /* May a name without a matching account log in? Not if it has accounts for other hosts. Installers
  * try an application's password to learn whether its account exists, so with mysql_compat only root

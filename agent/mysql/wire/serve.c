@@ -24,7 +24,7 @@
 #define REST_MS 2000	 /* idle connections then free their buffers */
 
 /* The loop whose round this thread is running. */
-static _Thread_local struct mysql_loop *serving;
+static thread_local struct mysql_loop *serving;
 
 void serve_wake(void *loop)
 {

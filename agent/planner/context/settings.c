@@ -233,7 +233,7 @@ static const struct setting settings[] = {
 	{"wsrep_sync_wait", "0", SETTING_WHOLE, "0 15"},
 };
 #define SETTINGS_N (sizeof settings / sizeof settings[0])
-_Static_assert(SETTINGS_N <= SETTINGS_MAX, "track.h has a bit for each");
+static_assert(SETTINGS_N <= SETTINGS_MAX, "track.h has a bit for each");
 
 const struct setting *setting_find(const char *name)
 {

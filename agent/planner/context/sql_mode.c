@@ -33,7 +33,7 @@ static const char *const names[] = {
 };
 #define NAMES_N (sizeof names / sizeof names[0])
 
-_Static_assert(MODE_SQLITE == 1 << (NAMES_N - 1), "each mode has a name");
+static_assert(MODE_SQLITE == 1 << (NAMES_N - 1), "each mode has a name");
 
 static unsigned named(struct slice name)
 {

@@ -142,7 +142,7 @@ static bool literal_value(struct emit *m, const struct ast *x, const struct my_t
 	case AST_MOMENT:
 		if (!my_type_text(*t) && (x->word == W_TIME || t->base != MY_DATETIME))
 			return false;
-		/* fall through */
+		[[fallthrough]];
 	case AST_TEXT:
 		*ret = value_text(x->text);
 		return !collate_restores(m, *t) || slice_is_ascii(x->text);

@@ -258,7 +258,7 @@ static void search(struct lift_search *s, struct ast *x)
 			replace(s, value, LIFT_IN_CONDITION);
 		if (!is_comparison(x) && x->word != W_AND && x->word != W_OR && x->word != W_NOT)
 			return;
-		/* fall through */
+		[[fallthrough]];
 	case AST_SELECT:
 	case AST_INSERT:
 	case AST_UPDATE:

@@ -103,7 +103,7 @@ static struct bound bound_of(struct select *s, const struct ast *x)
 	case S_EQ:
 	case S_NULL_SAFE:
 		b.kind = BOUND_EQUAL;
-		/* fall through */
+		[[fallthrough]];
 	case S_LT:
 	case S_LE:
 	case S_GT:

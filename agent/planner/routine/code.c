@@ -4,7 +4,7 @@
 
 struct code_step *making_add(struct code_builder *a, enum code_kind kind, const struct ast *x)
 {
-	static _Thread_local struct code_step lost;
+	static thread_local struct code_step lost;
 
 	if (a->c->steps_n == CODE_STEPS_MAX && !a->rc)
 		a->rc = err_set(a->e, ERR_LIMIT, "the routine has more than %d steps",

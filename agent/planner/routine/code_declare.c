@@ -39,7 +39,7 @@ struct code_name *making_declare(struct code_builder *a, enum code_what what, st
 				 uint32_t first)
 {
 	static const char *const kinds[] = {"variable", "cursor", "condition", "variable"};
-	static _Thread_local struct code_name lost;
+	static thread_local struct code_name lost;
 	struct code *c = a->c;
 
 	for (uint32_t i = first; i < c->names_n; i++) {

@@ -11,8 +11,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 struct job;
 
 /* `job` is an RPC_JOIN with its request decoded. false: the reason is in *e. */

@@ -118,7 +118,7 @@ static void ground_done(struct ground *g)
 #define TOKENS_TEXT "48"
 #define ADD_TOKEN "INSERT INTO tokens VALUES(?1,?2,'')"
 
-_Static_assert(TOKENS_KEPT < MEMBER_TOKENS_MAX, "and one more");
+static_assert(TOKENS_KEPT < MEMBER_TOKENS_MAX, "and one more");
 
 static void put_row(struct job *job, const struct member_row *row)
 {

@@ -196,7 +196,7 @@ void statement_stats_add(struct statement_stats *s, const struct execution *x)
  * it. The key is a hash, because a text may be long or contain a password. */
 static struct slice normalize_cached(struct slice sql)
 {
-	static _Thread_local struct recent_statement {
+	static thread_local struct recent_statement {
 		uint64_t hash;
 		size_t n;
 		char text[NORMALIZE_BYTES_MAX];

@@ -20,7 +20,7 @@
 #define CONNECTIONS 1024
 #define EXTRA_CONNECTIONS 64
 
-static _Thread_local struct pool_worker *self; /* NULL: not a thread of the pool */
+static thread_local struct pool_worker *self; /* NULL: not a thread of the pool */
 
 bool pool_is_reader_thread(void)
 {

@@ -17,8 +17,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 struct local_reader;
 struct read_pool;
 

@@ -6,7 +6,6 @@
 #define DROVER_AGENT_REQUEST_REPORT_HEALTH_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct service;

@@ -7,7 +7,6 @@
 #define DROVER_AGENT_STORE_BASE_DISK_BUDGET_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* While space is scarce: the time between two measurements, SQLite commits, and checkpoints. */

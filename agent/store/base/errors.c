@@ -75,7 +75,7 @@ int errors_code(int extended, int sys_errno)
 	}
 }
 
-static _Thread_local struct err raised;
+static thread_local struct err raised;
 
 void errors_raise(sqlite3_context *c, const struct err *e)
 {

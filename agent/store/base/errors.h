@@ -17,7 +17,6 @@
 #include "common/err.h"
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 /* Whether this errno means a full disk, an exhausted quota or a file size limit. */
 bool errors_no_room(int sys_errno);

@@ -1,6 +1,6 @@
 #include "agent/store/base/insert_ids.h"
 
-static _Thread_local struct insert_ids ids;
+static thread_local struct insert_ids ids;
 
 struct insert_ids *insert_ids(void)
 {

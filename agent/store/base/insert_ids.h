@@ -8,7 +8,6 @@
 #ifndef DROVER_AGENT_STORE_BASE_INSERT_IDS_H
 #define DROVER_AGENT_STORE_BASE_INSERT_IDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct insert_ids {

@@ -8,7 +8,6 @@
 #ifndef DROVER_AGENT_STORE_FS_HOLDERS_H
 #define DROVER_AGENT_STORE_FS_HOLDERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum holder_state {

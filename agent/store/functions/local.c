@@ -22,11 +22,11 @@ struct registers {
 	uint8_t name[];
 };
 
-static _Thread_local struct slice statement, user;
-static _Thread_local bool is_replica;
-static _Thread_local struct registers *frames;
-static _Thread_local uint64_t began_us; /* 0: nothing has asked yet */
-static _Thread_local struct local_given given;
+static thread_local struct slice statement, user;
+static thread_local bool is_replica;
+static thread_local struct registers *frames;
+static thread_local uint64_t began_us; /* 0: nothing has asked yet */
+static thread_local struct local_given given;
 
 void local_begin(struct slice sql)
 {

@@ -1,7 +1,7 @@
 /* my_unlocked() and my_duplicate(), by which statements talk to the row locks: functions.h. */
 #include "agent/store/functions/functions.h"
 
-static _Thread_local struct {
+static thread_local struct {
 	functions_is_unlocked *ask;
 	void *ctx;
 } locks;
@@ -22,7 +22,7 @@ static void unlocked(sqlite3_context *c, int n, sqlite3_value **values)
 				      locks.ask(locks.ctx, table, sqlite3_value_int64(values[1])));
 }
 
-static _Thread_local struct {
+static thread_local struct {
 	functions_duplicate *watch;
 	void *ctx;
 } duplicates;

@@ -14,7 +14,6 @@
 #include "common/err.h"
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 #define MANY_MAX 16384
 

@@ -4,6 +4,7 @@
 #include "agent/store/functions/warned.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #define MORE_DIGITS 4 /* extra decimal places of a quotient: div_precision_increment */
 #define LEAST_SCALE 2 /* of a real from a column, which lost its zeros at the end */
@@ -62,9 +63,9 @@ static void calculate(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_any_null(n, values))
 		return;
 	if (is_whole(values[0], &i) && is_whole(values[1], &k)) {
-		bool over = operation == '+'   ? __builtin_add_overflow(i, k, &whole)
-			    : operation == '-' ? __builtin_sub_overflow(i, k, &whole)
-					       : __builtin_mul_overflow(i, k, &whole);
+		bool over = operation == '+'   ? ckd_add(&whole, i, k)
+			    : operation == '-' ? ckd_sub(&whole, i, k)
+					       : ckd_mul(&whole, i, k);
 		/* Without `what` they may be decimals that have no fraction. */
 		if (n > 2 || (!over && whole >= INT64_MIN && whole <= UINT64_MAX)) {
 			result_whole(c, whole, over, what_of(n, values, 2));

@@ -7,7 +7,6 @@
 #define DROVER_AGENT_STORE_FUNCTIONS_OPTIMIZATIONS_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 /* `is_long` must last while a long statement runs, since SQLite compiles it again if it finds a
  * newer schema. */

@@ -12,7 +12,7 @@
 #define WIDTH_MAX 4096
 #define IGNORED_MAX 3
 
-static _Thread_local struct {
+static thread_local struct {
 	struct buf values;
 	size_t at;	   /* where the next row begins */
 	struct value *row; /* points into `values`; NULL: there is no queue */

@@ -23,7 +23,6 @@
 #include "common/err.h"
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define QUEUE_BYTES_MAX (256u << 20)

@@ -9,7 +9,7 @@ struct assigned {
 	sqlite3_value *values[VARIABLES_ASSIGNED_MAX]; /* a NULL pointer is SQL NULL */
 };
 
-static _Thread_local struct {
+static thread_local struct {
 	bool on;
 	unsigned n;
 	sqlite3_value **places[VARIABLES_ASSIGNED_MAX], *values[VARIABLES_ASSIGNED_MAX];

@@ -12,7 +12,7 @@
 #define LEVEL_NOTE 0
 #define LEVEL_WARNING 1
 
-static _Thread_local struct {
+static thread_local struct {
 	uint32_t n;
 	bool muted;
 	size_t bytes_n;

@@ -13,7 +13,7 @@ struct cached {
 	char name[ZONE_NAME_MAX];
 };
 
-static _Thread_local struct {
+static thread_local struct {
 	struct slice sql;
 	enum zones_mode mode;
 	bool strict, used_host;

@@ -7,7 +7,7 @@
 
 #define SLOTS 128
 
-static _Thread_local struct {
+static thread_local struct {
 	uint64_t name;
 	int64_t rows;
 } slots[SLOTS];

@@ -4,7 +4,6 @@
 #ifndef DROVER_AGENT_STORE_HINTS_INDEXED_ROWS_H
 #define DROVER_AGENT_STORE_HINTS_INDEXED_ROWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

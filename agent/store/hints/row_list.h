@@ -2,7 +2,6 @@
 #ifndef DROVER_AGENT_STORE_HINTS_ROW_LIST_H
 #define DROVER_AGENT_STORE_HINTS_ROW_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

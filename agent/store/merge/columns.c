@@ -6,6 +6,7 @@
 #include "common/mark.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #define OVERWRITES 1
 
@@ -37,8 +38,7 @@ static bool add_up(struct value current, struct value before, struct value *afte
 		*after = value_real(real_of(current) + (real_of(*after) - real_of(before)));
 		return !isnan(after->r);
 	}
-	if (__builtin_sub_overflow(after->i, before.i, &difference) ||
-	    __builtin_add_overflow(current.i, difference, &sum))
+	if (ckd_sub(&difference, after->i, before.i) || ckd_add(&sum, current.i, difference))
 		return false;
 	*after = value_int(sum);
 	return true;

@@ -131,7 +131,7 @@ static const char *const texts[MERGE_SQL_N] = {
 		"DELETE FROM " SCHEMA_LOG " WHERE id <= (SELECT max(id) FROM " SCHEMA_LOG ") - ?1",
 };
 
-_Static_assert(MERGE_SQL_N <= MERGE_STATEMENTS_MAX, "a namespace has a place for each statement");
+static_assert(MERGE_SQL_N <= MERGE_STATEMENTS_MAX, "a namespace has a place for each statement");
 
 bool merge_tables_have(const struct namespace *ns, const char *table)
 {

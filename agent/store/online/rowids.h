@@ -5,7 +5,6 @@
 #ifndef DROVER_AGENT_STORE_ONLINE_ROWIDS_H
 #define DROVER_AGENT_STORE_ONLINE_ROWIDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #define DROVER_AGENT_STORE_ROWS_TALLY_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tally {

@@ -12,8 +12,8 @@
 	"pragma_index_xinfo(l.name) x WHERE t.type = 'table' AND l.\"unique\" AND x.name NOT " \
 	"NULL AND upper(x.coll) NOT IN ('BINARY', 'NOCASE', 'RTRIM')"
 
-static _Thread_local bool watching;
-static _Thread_local struct buf ties; /* one string per false tie, as wire_bytes() */
+static thread_local bool watching;
+static thread_local struct buf ties; /* one string per false tie, as wire_bytes() */
 
 static bool differ_beyond_case(const char *a, const char *b, int n)
 {

@@ -12,7 +12,6 @@
 #define DROVER_AGENT_STORE_SCHEMA_ABSENT_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

@@ -18,7 +18,6 @@
 #ifndef DROVER_AGENT_STORE_SQLITE_CHECKSUM_H
 #define DROVER_AGENT_STORE_SQLITE_CHECKSUM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CHECKSUM_RESERVED_BYTES 24

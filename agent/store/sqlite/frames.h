@@ -11,7 +11,6 @@
 #include "common/err.h"
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FRAMES_HEADER_WORDS 12

@@ -18,7 +18,6 @@
 #define DROVER_AGENT_STORE_SQLITE_GATHER_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

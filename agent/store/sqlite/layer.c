@@ -5,7 +5,6 @@
 #include "agent/store/sqlite/unsummed.h"
 
 #include <pthread.h>
-#include <stdalign.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,8 +46,8 @@ struct layer_file {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards the list */
 static struct layer *layers;
-static _Thread_local struct err last_damage;
-static _Thread_local uint64_t damaged_pages;
+static thread_local struct err last_damage;
+static thread_local uint64_t damaged_pages;
 static const sqlite3_io_methods methods;
 
 static struct layer_file *of(sqlite3_file *f)

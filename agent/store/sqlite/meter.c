@@ -7,7 +7,7 @@
 #define ENDED_LENGTH_BYTES 4096
 
 static sqlite3_mem_methods system_methods;
-static _Thread_local struct meter *current;
+static thread_local struct meter *current;
 
 /* Compilation may run statements too: it reads the schema, and connects virtual tables. */
 static bool is_running(sqlite3 *db)

@@ -3,7 +3,6 @@
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/spill.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -48,8 +47,8 @@ struct cache {
 	struct block *blocks;
 };
 
-static _Thread_local unsigned override_kib;
-static _Thread_local size_t pinned_seen; /* by on_count() */
+static thread_local unsigned override_kib;
+static thread_local size_t pinned_seen; /* by on_count() */
 
 void pages_override_size(unsigned size_kib)
 {

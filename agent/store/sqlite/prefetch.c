@@ -6,13 +6,13 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-static _Thread_local struct prefetch {
+static thread_local struct prefetch {
 	bool watches; /* between prefetch_begin() and the first miss */
 	bool reads;   /* inside prefetch_read() */
 	bool refuses;
 	enum prefetch_outcome outcome;
 } own;
-static _Thread_local bool bypasses_cache;
+static thread_local bool bypasses_cache;
 
 void prefetch_bypass_cache(bool on)
 {

@@ -18,7 +18,6 @@
 #define DROVER_AGENT_STORE_SQLITE_PREFETCH_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 /* Without `refuses`, all reads wait, and a miss is only noticed. */
 void prefetch_begin(bool refuses);

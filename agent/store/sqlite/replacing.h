@@ -11,7 +11,6 @@
 #define DROVER_AGENT_STORE_SQLITE_REPLACING_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 void replacing_begin(void);

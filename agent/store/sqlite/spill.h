@@ -17,7 +17,6 @@
 #define DROVER_AGENT_STORE_SQLITE_SPILL_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SPILL_MEMORY_BYTES (64 << 20)

@@ -14,7 +14,6 @@
 #define DROVER_AGENT_STORE_SQLITE_UNSUMMED_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 /* The offsets of the first and the last frame without a checksum. All zeros: there is none. */
 struct unsummed {

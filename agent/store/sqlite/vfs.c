@@ -42,17 +42,17 @@ static sqlite3_vfs vfs;
 static sqlite3_vfs *system_vfs;
 static store_vfs_full *_Atomic is_full;
 static const struct store_vfs_faults *faults;
-static _Thread_local uint64_t unsynced_bytes; /* written by this thread since its last sync */
+static thread_local uint64_t unsynced_bytes; /* written by this thread since its last sync */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct vfs_methods tables[TABLES_MAX];
 static unsigned tables_n;
-static _Thread_local struct pacing {
+static thread_local struct pacing {
 	size_t every_bytes, unsynced_bytes;
 	void (*between)(void *ctx);
 	void *ctx;
 } pacing;
 /* The file whose checkpoint lock SQLite itself holds. It keeps the lock only within one call. */
-static _Thread_local const sqlite3_file *checkpointing;
+static thread_local const sqlite3_file *checkpointing;
 
 static const struct vfs_methods *table_of(const sqlite3_file *f)
 {

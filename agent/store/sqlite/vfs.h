@@ -29,7 +29,6 @@
 #ifndef DROVER_AGENT_STORE_SQLITE_VFS_H
 #define DROVER_AGENT_STORE_SQLITE_VFS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define STORE_VFS_NAME "drover"

@@ -2,7 +2,6 @@
 
 #include "common/allowance.h"
 
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -8,7 +8,6 @@
 
 #include "common/mysql/parse/word_table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

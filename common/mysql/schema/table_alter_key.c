@@ -58,7 +58,7 @@ void alter_drop(struct table_draft *d, const struct ast *drop)
 	switch (drop->kind == AST_DROP_INDEX ? W_KEY : drop->word) {
 	case W_PRIMARY:
 		name = slice_str("PRIMARY");
-		/* fallthrough */
+		[[fallthrough]];
 	case W_KEY:
 		found = drop_key(d, name);
 		break;

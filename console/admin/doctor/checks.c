@@ -58,7 +58,7 @@ static const struct {
 	 checks_undo,
 	 {0}},
 };
-_Static_assert(sizeof checks / sizeof checks[0] == CHECKS_N, "CHECKS_N counts the checks");
+static_assert(sizeof checks / sizeof checks[0] == CHECKS_N, "CHECKS_N counts the checks");
 
 const char *checks_id(unsigned index)
 {

@@ -14,7 +14,9 @@
 #define ASK_MS 3000
 #define SCRIPT_BYTES_MAX 65536
 
-SSH_SCRIPT(facts_host_script, "console/admin/doctor/host.sh");
+static const char facts_host_script[] = {
+#embed "console/admin/doctor/host.sh"
+	, 0};
 
 static struct cluster_view *look_when_settled(struct cli *cli, struct err *e)
 {

@@ -18,7 +18,9 @@
 	"SELECT name, role, iif(secret NOTNULL, 'yes', 'no'), lower(hex(key)) FROM users " \
 	"WHERE role <> 'dropped' ORDER BY role <> 'admin', name"
 
-SSH_SCRIPT(ssh_keys_script, "console/admin/regain/ssh_keys.sh");
+static const char ssh_keys_script[] = {
+#embed "console/admin/regain/ssh_keys.sh"
+	, 0};
 
 static int save_backup_key(const struct cluster_conf *c, struct slice key, bool lost, struct err *e)
 {

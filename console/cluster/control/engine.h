@@ -14,7 +14,6 @@
 #include "common/buf.h"
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* "docker", "podman" */

@@ -2,7 +2,6 @@
 #ifndef DROVER_CONSOLE_CLUSTER_CONTROL_PORTS_H
 #define DROVER_CONSOLE_CLUSTER_CONTROL_PORTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

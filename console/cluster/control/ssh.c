@@ -23,10 +23,18 @@
 #define FIRST_UID 900
 
 /* The scripts are in files beside this one, each with a description. */
-SSH_SCRIPT(agent_script, "console/cluster/control/agent.sh");
-SSH_SCRIPT(directory_script, "console/cluster/control/directory.sh");
-SSH_SCRIPT(owner_script, "console/cluster/control/owner.sh");
-SSH_SCRIPT(restart_script, "console/cluster/control/restart.sh");
+static const char agent_script[] = {
+#embed "console/cluster/control/agent.sh"
+	, 0};
+static const char directory_script[] = {
+#embed "console/cluster/control/directory.sh"
+	, 0};
+static const char owner_script[] = {
+#embed "console/cluster/control/owner.sh"
+	, 0};
+static const char restart_script[] = {
+#embed "console/cluster/control/restart.sh"
+	, 0};
 
 /* Returns the directory without ~/. Scripts start in the home directory, so a relative path works.
  */

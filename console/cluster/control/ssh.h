@@ -6,13 +6,6 @@
 #include "common/buf.h"
 #include "console/cluster/control/control.h"
 
-/* Builds a file into the program as a string. The Makefile must list it. */
-#define SSH_SCRIPT(name, path)                                                               \
-	extern const char name[];                                                            \
-	__asm__(".pushsection .rodata\n.global " #name "\n" #name ": .incbin \"" path "\"\n" \
-		".byte 0\n"                                                                  \
-		".popsection\n")
-
 extern const struct control_ops control_ssh;
 
 /* Begins a script that runs in the node's directory as the login, with the functions of owner.sh.

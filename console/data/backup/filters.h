@@ -4,7 +4,6 @@
 #define DROVER_CONSOLE_DATA_BACKUP_FILTERS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define FILTERS_TEXT_MAX 512

@@ -1,7 +1,5 @@
 #include "console/data/backup/horizon.h"
 
-#include <stdbool.h>
-
 /* Two entries are more than this many microseconds apart, unless timestamps have stalled because
  * the clock was set back. */
 #define STEP_US 20

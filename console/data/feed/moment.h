@@ -10,7 +10,6 @@
 #include "common/err.h"
 #include "common/proto/tx_position.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* timestamp_parse() with a message. ERR_INVALID */

@@ -13,7 +13,7 @@ static bool is_wanted(const struct put *p, const char *name)
 
 void put_attributes_read(const struct put *p, int fd, struct buf *b)
 {
-	static _Thread_local char names[NAMES_MAX], value[FS_XATTR_MAX];
+	static thread_local char names[NAMES_MAX], value[FS_XATTR_MAX];
 	ssize_t n = flistxattr(fd, names, sizeof names);
 
 	for (ssize_t at = 0; at < n; at += (ssize_t)strlen(names + at) + 1) {

@@ -16,8 +16,6 @@
 
 #include "common/config/conf.h"
 
-#include <stdbool.h>
-
 struct mount_arguments {
 	const char *name;
 	const char *directory;

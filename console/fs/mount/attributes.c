@@ -10,6 +10,7 @@
 #include "console/fs/mount/save.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/xattr.h>
@@ -104,8 +105,8 @@ static void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 static bool ns_of(struct timespec t, bool now, int64_t *ret_ns)
 {
 	*ret_ns = inode_now_ns();
-	return now || (!__builtin_mul_overflow(t.tv_sec, INT64_C(1000000000), ret_ns) &&
-		       !__builtin_add_overflow(*ret_ns, t.tv_nsec, ret_ns));
+	return now || (!ckd_mul(ret_ns, t.tv_sec, INT64_C(1000000000)) &&
+		       !ckd_add(ret_ns, *ret_ns, t.tv_nsec));
 }
 
 static int read_set(const struct stat *st, int valid, struct fs_op *op)

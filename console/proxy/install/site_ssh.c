@@ -13,8 +13,12 @@
 #define SCRIPT_BYTES_MAX 65536
 #define UNIT "drover-proxy@%s-%s.service"
 
-SSH_SCRIPT(proxy_script, "console/cluster/control/proxy.sh");
-SSH_SCRIPT(proxy_unit_text, "console/cluster/control/drover-proxy@.service");
+static const char proxy_script[] = {
+#embed "console/cluster/control/proxy.sh"
+	, 0};
+static const char proxy_unit_text[] = {
+#embed "console/cluster/control/drover-proxy@.service"
+	, 0};
 
 static void begin(struct buf *b, const struct site_job *j)
 {

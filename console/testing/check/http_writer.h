@@ -10,7 +10,6 @@
 #ifndef DROVER_CONSOLE_TESTING_CHECK_HTTP_WRITER_H
 #define DROVER_CONSOLE_TESTING_CHECK_HTTP_WRITER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Zero it and set the port. */

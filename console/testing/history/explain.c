@@ -1,6 +1,5 @@
 #include "console/testing/history/explain.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -29,7 +29,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum register_kind {

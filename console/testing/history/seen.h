@@ -10,7 +10,6 @@
 #ifndef DROVER_CONSOLE_TESTING_HISTORY_SEEN_H
 #define DROVER_CONSOLE_TESTING_HISTORY_SEEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

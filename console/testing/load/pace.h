@@ -11,7 +11,6 @@
 #define DROVER_CONSOLE_TESTING_LOAD_PACE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct pace {

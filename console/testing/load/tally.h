@@ -14,7 +14,6 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #define TALLY_STRIPES 8
 #define LOAD_ERRORS_MAX 16

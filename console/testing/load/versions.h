@@ -27,7 +27,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VERSIONS_MAX ((1u << 30) - 1) /* of one key */

@@ -7,7 +7,6 @@
 #ifndef DROVER_CONSOLE_WATCH_MODEL_RING_H
 #define DROVER_CONSOLE_WATCH_MODEL_RING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef DROVER_CONSOLE_WATCH_UI_SCRUB_H
 #define DROVER_CONSOLE_WATCH_UI_SCRUB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct scrub {

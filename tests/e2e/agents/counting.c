@@ -4,10 +4,10 @@
 #include <sqlite3.h>
 #include <stdio.h>
 
-__typeof__(sqlite3_prepare_v2) __real_sqlite3_prepare_v2, __wrap_sqlite3_prepare_v2;
-__typeof__(sqlite3_prepare_v3) __real_sqlite3_prepare_v3, __wrap_sqlite3_prepare_v3;
-__typeof__(sqlite3_exec) __real_sqlite3_exec, __wrap_sqlite3_exec;
-__typeof__(sqlite3_step) __real_sqlite3_step, __wrap_sqlite3_step;
+typeof(sqlite3_prepare_v2) __real_sqlite3_prepare_v2, __wrap_sqlite3_prepare_v2;
+typeof(sqlite3_prepare_v3) __real_sqlite3_prepare_v3, __wrap_sqlite3_prepare_v3;
+typeof(sqlite3_exec) __real_sqlite3_exec, __wrap_sqlite3_exec;
+typeof(sqlite3_step) __real_sqlite3_step, __wrap_sqlite3_step;
 
 static void report(const char *sql, int n)
 {

@@ -39,7 +39,7 @@ static struct serial_time *sums;
 static _Atomic uint32_t users[MUTEXES]; /* a bit for each thread of a loop */
 static atomic_uint loop_threads_n;
 
-static _Thread_local struct {
+static thread_local struct {
 	bool known, measured;
 	uint32_t bit;
 	struct prng random;

@@ -25,7 +25,7 @@ static struct prng dice;
 static const char *sides[2];
 static uint64_t seed, step;
 
-static _Noreturn void differ(const char *what, long one, long other)
+[[noreturn]] static void differ(const char *what, long one, long other)
 {
 	printf("seed %llu, step %llu: %s: %ld on the mount, %ld here\n", (unsigned long long)seed,
 	       (unsigned long long)step, what, one, other);

@@ -21,7 +21,6 @@
 #include <poll.h>
 #include <sodium.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +40,7 @@ static struct {
 	uint8_t secret[crypto_sign_SECRETKEYBYTES], public_key[crypto_sign_PUBLICKEYBYTES];
 } me;
 
-static _Noreturn void die(const char *fmt, ...)
+[[noreturn]] static void die(const char *fmt, ...)
 {
 	va_list ap;
 

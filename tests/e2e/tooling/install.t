@@ -62,9 +62,16 @@ END
 chmod +x "$bare/bin/pkg-config"
 mkdir -p "$WORK/include/mbedtls"
 echo '#error not installed' >"$WORK/include/mbedtls/ssl.h"
-run env -u MAKEFLAGS PATH="$bare/bin" make B="$WORK/build" CPPFLAGS="-I$WORK/include"
+build_with() { # COMPILER
+	run env -u MAKEFLAGS PATH="$bare/bin" make B="$WORK/build" CC="$1" CPPFLAGS="-I$WORK/include"
+}
+compiler=$(type -P "${CC:-cc}")
+build_with "$compiler"
 is "$code" 2 'the build stops'
 like "$err" 'are missing: libsodium yaml-0.1 mbedtls$' 'and names each missing library'
+build_with "$compiler -U__GNUC__ -U__clang_major__ -D__GNUC__=15"
+is "$code" 2 'it also stops if the compiler says that it is GCC 15'
+like "$err" 'needs GCC 16 or clang 22' 'and names those that work'
 
 # --- install and uninstall ---
 

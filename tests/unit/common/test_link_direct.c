@@ -158,8 +158,8 @@ static struct {
 	bool may_block, blocked;
 	unsigned begun, ended, spared, wrong;
 } hooks = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
-static _Thread_local bool inside;
-static _Thread_local struct link *answered;
+static thread_local bool inside;
+static thread_local struct link *answered;
 
 static void begins(void)
 {

@@ -6,9 +6,9 @@
 
 #define NEVER UINT64_MAX
 
-static _Thread_local uint64_t left = NEVER;
-static _Thread_local unsigned paused;
-static _Thread_local bool happened;
+static thread_local uint64_t left = NEVER;
+static thread_local unsigned paused;
+static thread_local bool happened;
 
 void *__real_malloc(size_t n);
 void *__real_calloc(size_t n, size_t size);

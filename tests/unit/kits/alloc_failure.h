@@ -10,8 +10,6 @@
 #ifndef DROVER_TESTS_UNIT_KITS_ALLOC_FAILURE_H
 #define DROVER_TESTS_UNIT_KITS_ALLOC_FAILURE_H
 
-#include <stdbool.h>
-
 /* The `after`-th (0: the next) allocation of this thread fails, once. */
 void alloc_failure_at(unsigned after);
 /* Disarms the failure and returns whether it has happened. */

@@ -3,7 +3,6 @@
 #ifndef DROVER_TESTS_UNIT_KITS_DISK_NAMES_H
 #define DROVER_TESTS_UNIT_KITS_DISK_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

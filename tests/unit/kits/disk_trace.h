@@ -10,7 +10,6 @@
 #ifndef DROVER_TESTS_UNIT_KITS_DISK_TRACE_H
 #define DROVER_TESTS_UNIT_KITS_DISK_TRACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/uio.h>

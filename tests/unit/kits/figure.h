@@ -2,7 +2,6 @@
 #ifndef DROVER_TESTS_UNIT_KITS_FIGURE_H
 #define DROVER_TESTS_UNIT_KITS_FIGURE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #define FIGURE_RUNS_MAX 100

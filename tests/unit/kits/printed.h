@@ -22,7 +22,7 @@ void printed_end(struct printed *c);
 
 /* Runs `drover ARGS` (words separated by single spaces) and returns its exit code. It is defined
  * here and not in printed.c, so that only tests that use it need to link all commands. */
-__attribute__((unused)) static int run_line(struct printed *c, const char *line)
+[[maybe_unused]] static int run_line(struct printed *c, const char *line)
 {
 	char words[4096], program[] = "drover";
 	char *argv[64] = {program};

@@ -5,7 +5,6 @@
 #ifndef DROVER_TESTS_UNIT_KITS_STORE_VFS_H
 #define DROVER_TESTS_UNIT_KITS_STORE_VFS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define STORE_VFS_NAME "store-test"

@@ -16,7 +16,7 @@
 /* It needs mysql.h. */
 #include <mariadb/mariadb_rpl.h>
 
-#define SAME(ours, theirs) _Static_assert((long)(ours) == (long)(theirs), #theirs)
+#define SAME(ours, theirs) static_assert((long)(ours) == (long)(theirs), #theirs)
 #define SAME_MEMBER(ours, theirs)                                              \
 	SAME(offsetof(struct maria_bind, ours), offsetof(MYSQL_BIND, theirs)); \
 	SAME(sizeof(((struct maria_bind *)0)->ours), sizeof(((MYSQL_BIND *)0)->theirs))

@@ -6,7 +6,7 @@
 /* Up to this many nested REPLACE calls are not merged, so their result lengths are computed. */
 #define REPLACES_FEW 8
 
-_Static_assert(MANY_MAX <= ARGUMENTS_MAX * ARGUMENTS_MAX, "two levels hold them all");
+static_assert(MANY_MAX <= ARGUMENTS_MAX * ARGUMENTS_MAX, "two levels hold them all");
 
 const struct term *call_many(struct emit *m, struct operands all)
 {

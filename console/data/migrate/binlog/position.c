@@ -42,8 +42,8 @@ static int ask_end(struct remote *r, struct position *ret_at, struct err *e)
  * the position is refused later. */
 static int add_stamp(const struct side *server, struct position *at, struct err *e)
 {
-	static _Thread_local struct position last;
-	static _Thread_local const struct side *last_server;
+	static thread_local struct position last;
+	static thread_local const struct side *last_server;
 
 	if (server == last_server && at->file == last.file && at->offset >= last.offset)
 		at->stamp = last.stamp;

@@ -71,7 +71,7 @@ static bool read_variable(struct binlog_query *q, struct rd *r, enum flavor sour
 		return true;
 	case INVOKER:
 		rd_take(r, rd_u8(r));
-		/* fall through */
+		[[fallthrough]];
 	case CATALOG:
 		rd_take(r, rd_u8(r));
 		return true;

@@ -12,12 +12,9 @@
 #define SHOWN_CHARACTERS 36 /* of a value, in the table for people */
 #define CELL_BYTES_MAX (64u << 20)
 
-extern const char shop_yaml[];
-__asm__(".pushsection .rodata\n"
-	".global shop_yaml\n"
-	"shop_yaml: .incbin \"ini/load/shop.yaml\"\n"
-	".byte 0\n"
-	".popsection\n");
+static const char shop_yaml[] = {
+#embed "ini/load/shop.yaml"
+	, 0};
 
 static const struct flag preview_flags[] = {
 	{"schema", 0, FLAG_TEXT, "FILE", NULL, "table definitions (default: an example)"},

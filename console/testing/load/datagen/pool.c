@@ -1,6 +1,5 @@
 #include "console/testing/load/datagen/pool.h"
 
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 

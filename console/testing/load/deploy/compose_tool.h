@@ -11,7 +11,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct compose_tool {

@@ -8,7 +8,7 @@
 #define LOG_WARNING 2 /* errors have lower numbers */
 
 struct mongo_library mongo;
-_Thread_local char mongo_warning[256];
+thread_local char mongo_warning[256];
 
 /* The functions of libbson are found through libmongoc, which is linked with it. */
 static const struct library_symbol symbols[] = {

@@ -4,7 +4,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -138,7 +137,7 @@ struct mongo_library {
 extern struct mongo_library mongo; /* after mongo_library_load */
 
 /* The first warning that the library has logged in this thread since this was set to "". */
-extern _Thread_local char mongo_warning[256];
+extern thread_local char mongo_warning[256];
 
 int mongo_library_load(struct err *e);
 

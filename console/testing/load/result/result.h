@@ -10,7 +10,6 @@
 #include "console/testing/load/result/result_phase.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define RESULT_ERRORS_MAX 16
 #define RESULT_SETTINGS_MAX 24

@@ -15,7 +15,6 @@
 
 #include "common/hist.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RESULT_INTERVALS_MAX 600 /* with more, neighbouring intervals are merged */

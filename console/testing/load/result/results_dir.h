@@ -12,7 +12,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Makes the directory, empties it for a new test of so many workers, and keeps other tests out

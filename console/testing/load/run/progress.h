@@ -17,8 +17,6 @@
 #include "common/err.h"
 #include "console/testing/load/run/deal.h"
 
-#include <stdbool.h>
-
 #define PROGRESS_BATCHES_MAX (UINT64_C(1) << 32)
 
 struct progress_plan {

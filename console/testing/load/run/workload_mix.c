@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-_Static_assert(SQL_WORKLOAD_OPERATIONS_MAX <= RESULT_KINDS_MAX, "each has its own result");
+static_assert(SQL_WORKLOAD_OPERATIONS_MAX <= RESULT_KINDS_MAX, "each has its own result");
 
 struct running {
 	struct crew_kind kinds[SQL_WORKLOAD_OPERATIONS_MAX];

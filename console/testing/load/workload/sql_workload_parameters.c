@@ -3,6 +3,7 @@
 #include "console/testing/load/datagen/number.h"
 #include "console/testing/load/workload/sql_generator.h"
 
+#include <stdckdint.h>
 #include <strings.h>
 
 #define SKEW_DEFAULT 0.99
@@ -394,7 +395,7 @@ static int read_sum(struct sql_reading *r, const struct tree *map, const struct 
 		if (term->kind != TREE_TEXT)
 			valid = false;
 		else if (number_read(slice_str(term->text), 0, &number, &cut))
-			valid = !cut && !__builtin_add_overflow(v->constant, number, &v->constant);
+			valid = !cut && !ckd_add(&v->constant, v->constant, number);
 		else
 			rc = sql_reading_resolve(r, term, slice_str(term->text),
 						 &v->terms[v->terms_n++]);

@@ -5,6 +5,7 @@
 #include "console/testing/load/workload/sql_generator.h"
 
 #include <assert.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #define SCRAMBLED_ITEMS UINT64_C(10000000000) /* as in YCSB, whatever the number of rows */
@@ -237,7 +238,7 @@ static int add_up(struct sql_caller *c, uint32_t variable, struct err *e)
 
 	for (uint32_t i = 0; i < v->terms_n; i++) {
 		const struct value *term = &c->slots[v->terms[i]].value;
-		if (term->type != VALUE_INT || __builtin_add_overflow(sum, term->i, &sum))
+		if (term->type != VALUE_INT || ckd_add(&sum, sum, term->i))
 			return err_set(e, ERR_INVALID,
 				       "'sum' adds 64-bit integers, and cannot add '%s'",
 				       c->w->variables[v->terms[i]].name);

@@ -10,7 +10,6 @@
 #ifndef DROVER_CONSOLE_WATCH_UI_DRAWING_FLOW_H
 #define DROVER_CONSOLE_WATCH_UI_DRAWING_FLOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FLOW_REQUEST "\033[5n"

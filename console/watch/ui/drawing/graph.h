@@ -8,7 +8,6 @@
 
 #include "console/watch/ui/drawing/style.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <wchar.h>
 

@@ -7,8 +7,6 @@
 #ifndef DROVER_CONSOLE_WATCH_UI_DRAWING_KEY_H
 #define DROVER_CONSOLE_WATCH_UI_DRAWING_KEY_H
 
-#include <stdbool.h>
-
 #define KEY_FUNCTION 0x40000000u
 #define KEY(code) (KEY_FUNCTION | (unsigned)(code))
 #define CTRL(c) ((unsigned)(c)&0x1fu)

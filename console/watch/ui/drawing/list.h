@@ -6,7 +6,6 @@
 #ifndef DROVER_CONSOLE_WATCH_UI_DRAWING_LIST_H
 #define DROVER_CONSOLE_WATCH_UI_DRAWING_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct list {

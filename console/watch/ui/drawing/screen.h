@@ -10,8 +10,6 @@
 
 #include "common/err.h"
 
-#include <stdbool.h>
-
 struct screen_options {
 	bool ascii;	   /* use only ASCII, whatever the terminal supports */
 	const char *theme; /* of style.h */

@@ -9,7 +9,6 @@
 #ifndef DROVER_CONSOLE_WATCH_UI_DRAWING_STYLE_H
 #define DROVER_CONSOLE_WATCH_UI_DRAWING_STYLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define STYLE_NODES 6 /* colours that distinguish nodes */
