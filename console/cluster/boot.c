@@ -7,11 +7,11 @@
 #include <string.h>
 
 static const char unit_text[] = {
-#embed "scripts/droverd@.service"
-	, 0};
+#embed "scripts/droverd@.service" suffix(, )
+	0};
 static const char boot_script[] = {
-#embed "console/cluster/control/boot.sh"
-	, 0};
+#embed "console/cluster/control/boot.sh" suffix(, )
+	0};
 
 #define SCRIPT_BYTES_MAX 65536
 #define AGENT "kind=droverd prepare="

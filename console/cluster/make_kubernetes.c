@@ -19,8 +19,8 @@
 #define LABEL_MAX 63 /* RFC 1123; namespaces are such labels */
 
 static const char kubernetes_yaml[] = {
-#embed "console/cluster/kubernetes.yaml"
-	, 0};
+#embed "console/cluster/kubernetes.yaml" suffix(, )
+	0};
 
 /* --- what Kubernetes allows --- */
 

@@ -15,8 +15,8 @@
 #define SCRIPT_BYTES_MAX 65536
 
 static const char facts_host_script[] = {
-#embed "console/admin/doctor/host.sh"
-	, 0};
+#embed "console/admin/doctor/host.sh" suffix(, )
+	0};
 
 static struct cluster_view *look_when_settled(struct cli *cli, struct err *e)
 {

@@ -19,8 +19,8 @@
 	"WHERE role <> 'dropped' ORDER BY role <> 'admin', name"
 
 static const char ssh_keys_script[] = {
-#embed "console/admin/regain/ssh_keys.sh"
-	, 0};
+#embed "console/admin/regain/ssh_keys.sh" suffix(, )
+	0};
 
 static int save_backup_key(const struct cluster_conf *c, struct slice key, bool lost, struct err *e)
 {

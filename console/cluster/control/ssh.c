@@ -24,17 +24,17 @@
 
 /* The scripts are in files beside this one, each with a description. */
 static const char agent_script[] = {
-#embed "console/cluster/control/agent.sh"
-	, 0};
+#embed "console/cluster/control/agent.sh" suffix(, )
+	0};
 static const char directory_script[] = {
-#embed "console/cluster/control/directory.sh"
-	, 0};
+#embed "console/cluster/control/directory.sh" suffix(, )
+	0};
 static const char owner_script[] = {
-#embed "console/cluster/control/owner.sh"
-	, 0};
+#embed "console/cluster/control/owner.sh" suffix(, )
+	0};
 static const char restart_script[] = {
-#embed "console/cluster/control/restart.sh"
-	, 0};
+#embed "console/cluster/control/restart.sh" suffix(, )
+	0};
 
 /* Returns the directory without ~/. Scripts start in the home directory, so a relative path works.
  */

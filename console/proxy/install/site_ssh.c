@@ -14,11 +14,11 @@
 #define UNIT "drover-proxy@%s-%s.service"
 
 static const char proxy_script[] = {
-#embed "console/cluster/control/proxy.sh"
-	, 0};
+#embed "console/cluster/control/proxy.sh" suffix(, )
+	0};
 static const char proxy_unit_text[] = {
-#embed "console/cluster/control/drover-proxy@.service"
-	, 0};
+#embed "console/cluster/control/drover-proxy@.service" suffix(, )
+	0};
 
 static void begin(struct buf *b, const struct site_job *j)
 {

@@ -13,8 +13,8 @@
 #define CELL_BYTES_MAX (64u << 20)
 
 static const char shop_yaml[] = {
-#embed "ini/load/shop.yaml"
-	, 0};
+#embed "ini/load/shop.yaml" suffix(, )
+	0};
 
 static const struct flag preview_flags[] = {
 	{"schema", 0, FLAG_TEXT, "FILE", NULL, "table definitions (default: an example)"},
