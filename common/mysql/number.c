@@ -1,12 +1,16 @@
 #include "common/mysql/number.h"
 
 #include <float.h>
+#include <inttypes.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define READ_MAX 400 /* longer numbers are copied to the heap */
+/* A number halfway between two doubles has at most so many significant digits. */
+#define DIGITS_MAX 768
+#define READ_MAX (DIGITS_MAX + 32) /* with a sign and an exponent */
 
 static bool is_digit(uint8_t c)
 {
@@ -47,6 +51,33 @@ size_t number_length(struct slice s)
 	return at;
 }
 
+/* Writes a long number with at most DIGITS_MAX + 1 digits, so that it rounds to the same double. */
+static void shorten(struct slice number, char ret_text[READ_MAX + 1])
+{
+	size_t at = *number.p == '-' || *number.p == '+', n = 0;
+	char *digits = stpcpy(ret_text, *number.p == '-' ? "-0" : "0");
+	bool fraction = false, inexact = false;
+	int64_t exponent = 0;
+
+	for (; at < number.n && (number.p[at] | 0x20) != 'e'; at++) {
+		char c = (char)number.p[at];
+		if (c == '.') {
+			fraction = true;
+		} else if (n == DIGITS_MAX) {
+			inexact |= c != '0';
+			exponent += !fraction;
+		} else {
+			digits[n] = c;
+			n += n || c != '0';
+			exponent -= fraction;
+		}
+	}
+	int64_t written = at < number.n ? number_read_int(slice_from(number, at + 1)) : 0;
+	if (ckd_add(&exponent, exponent - 1, written))
+		exponent = written;
+	snprintf(digits + n, READ_MAX - DIGITS_MAX - 1, "%de%" PRId64, inexact, exponent);
+}
+
 /* Parses the number at the start of `text`. Returns an infinity on overflow. */
 static double real_of(struct slice text)
 {
@@ -55,15 +86,15 @@ static double real_of(struct slice text)
 	while (text.n > 0 && is_blank(*text.p))
 		text = slice_from(text, 1);
 	size_t n = number_length(text);
-	char *all = n > READ_MAX ? malloc(n + 1) : copy;
-	if (n == 0 || !all)
+	if (n == 0)
 		return 0;
-	memcpy(all, text.p, n);
-	all[n] = 0;
-	double v = strtod(all, NULL);
-	if (all != copy)
-		free(all);
-	return v;
+	if (n > READ_MAX) {
+		shorten(slice_of(text.p, n), copy);
+	} else {
+		memcpy(copy, text.p, n);
+		copy[n] = 0;
+	}
+	return strtod(copy, NULL);
 }
 
 double number_of_text(struct slice text)

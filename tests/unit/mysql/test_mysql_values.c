@@ -138,6 +138,30 @@ static void numbers_have_mysql_s_texts(void **state)
 	assert_int_equal(number_read_int(slice_str("-5.9")), -5);
 }
 
+static void long_numbers_round_like_the_c_library(void **state)
+{
+	/* Each has 1,000 zeros between its parts. 9007199254740993 is halfway between two doubles.
+	 */
+	static const char *const parts[][2] = {{"9007199254740993.", ""},
+					       {"9007199254740993.", "1"},
+					       {"-9007199254740993", "1e-1001"},
+					       {"+", "12.5"},
+					       {"0.", "25E+1001"},
+					       {"1", "e-1000"},
+					       {"-.", ""},
+					       {"1", "e-99999999999999999999"},
+					       {"0.", "1e-99999999999999999999"}};
+	char text[1100];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+		snprintf(text, sizeof text, "%s%01000d%s", parts[i][0], 0, parts[i][1]);
+		assert_true(number_of_text(slice_str(text)) == strtod(text, NULL));
+	}
+	snprintf(text, sizeof text, "1%01000de99999999999999999999", 0);
+	assert_false(number_is_finite(slice_str(text)));
+}
+
 static void days_and_dates_are_the_same(void **state)
 {
 	struct moment last = moment_of_days(366);
@@ -413,6 +437,7 @@ int main(void)
 		cmocka_unit_test(division_and_rest_make_the_number_again),
 		cmocka_unit_test(a_real_is_the_decimal_that_was_written),
 		cmocka_unit_test(numbers_have_mysql_s_texts),
+		cmocka_unit_test(long_numbers_round_like_the_c_library),
 		cmocka_unit_test(days_and_dates_are_the_same),
 		cmocka_unit_test(dates_are_read_leniently),
 		cmocka_unit_test(weeks_follow_their_mode),
