@@ -14,8 +14,8 @@
  * quarter of the deadline (1 to 5 s), so that a node that hangs does not use all of it. NOT_LEADER
  * without a usable hint, BUSY, NO_QUORUM, STALE and UNKNOWN_OUTCOME are retried after a pause;
  * NOT_LEADER with a hint, a lost link, and UNREACHABLE while other nodes are left are retried at
- * once. All other statuses are final. A write that is certainly undone is not retried after a pause
- * in the last 100 ms (or quarter) of its deadline.
+ * once. STALE and DISK_FULL are retried for at most 2 s. All other statuses are final. A write that
+ * is certainly undone is not retried after a pause in the last 100 ms (or quarter) of its deadline.
  *
  * Outcome after the last try: UNKNOWN_OUTCOME if the request may have been executed: the deadline
  * has passed after it was sent, or the link broke and it has no (client, sequence). This also holds
