@@ -1,5 +1,7 @@
 #include "console/data/backup/copy_rows_rules.h"
 
+#include "common/sql_token.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,6 +59,46 @@ static bool lists(const struct texts *t, struct slice name)
 	return false;
 }
 
+/* Whether a value that fits both types is the same in an expression. */
+static bool keeps_values(struct my_type old, struct my_type now)
+{
+	bool integers = old.base >= MY_TINYINT && old.base <= MY_BIGINT && now.base >= MY_TINYINT &&
+			now.base <= MY_BIGINT;
+	bool same = integers || (old.base == now.base && old.scale == now.scale &&
+				 old.collation == now.collation && old.values_n == now.values_n);
+
+	if (old.zerofill || now.zerofill || old.base == MY_BINARY || old.base == MY_BIT)
+		same &= old.zerofill == now.zerofill && old.length == now.length;
+	for (uint32_t i = 0; same && i < old.values_n; i++)
+		same = slice_eq(old.values[i], now.values[i]);
+	return same;
+}
+
+static bool mentions(struct slice expression, struct slice column)
+{
+	size_t at = 0;
+	char name[MY_CHECK_NAME_MAX];
+
+	for (struct token t; (t = token_next(expression, &at)).kind != TOKEN_END;)
+		if (token_name(t, false, name, sizeof name) && my_name_eq(slice_str(name), column))
+			return true;
+	return false;
+}
+
+/* Whether ALTER TABLE may have given a generated column other values by changing the type of
+ * a column in its expression. */
+static bool has_retyped_input(const struct copy_rows_rules *r, const struct my_column *generated)
+{
+	for (uint32_t i = 0; i < r->now.columns_n; i++) {
+		const struct my_column *c = &r->now.columns[i];
+		uint32_t old = my_table_column(&r->old, c->name);
+		if (old != UINT32_MAX && !keeps_values(r->old.columns[old].type, c->type) &&
+		    mentions(generated->generated, c->name))
+			return true;
+	}
+	return false;
+}
+
 /* A copy does not run the triggers that compute generated columns: it writes the file's values. */
 static bool file_has_values(const struct copy_rows_rules *r, const struct copy_rows_table *t,
 			    const struct my_column *generated)
@@ -66,7 +108,9 @@ static bool file_has_values(const struct copy_rows_rules *r, const struct copy_r
 			continue;
 		uint32_t old = my_table_column(&r->old, slice_str(t->file_columns.at[i]));
 		return old != UINT32_MAX &&
-		       slice_eq(r->old.columns[old].generated, generated->generated);
+		       slice_eq(r->old.columns[old].generated, generated->generated) &&
+		       keeps_values(r->old.columns[old].type, generated->type) &&
+		       !has_retyped_input(r, generated);
 	}
 	return !lists(&t->added, generated->name); /* or else SQLite computes it */
 }

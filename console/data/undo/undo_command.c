@@ -40,6 +40,18 @@ static int fail_midway(struct undo *u, struct err *e)
 	return code;
 }
 
+/* A transaction that has changed only columns which were dropped since is not undone at all. */
+static bool is_complete(const struct undo *u, const struct undo_counts *c)
+{
+	bool dropped = false;
+
+	for (uint32_t i = 0; i < u->tables.n; i++)
+		dropped |= u->tables.all[i]->dropped.len > 0;
+	if (dropped && !c->states[UNDO_DONE] && !c->states[UNDO_NOT_NEEDED])
+		return false;
+	return !c->states[UNDO_PENDING] && !c->states[UNDO_BLOCKED] && !c->states[UNDO_CONFLICT];
+}
+
 static int undo(struct undo *u)
 {
 	struct cli *cli = u->cli;
@@ -65,9 +77,7 @@ static int undo(struct undo *u)
 			     tx_position_text(u->position).text, u->namespace);
 	if (undo_show_outcome(u, &e) || undo_plan_count(u->plan, NULL, &c, &e))
 		return fail(u, &e);
-	bool complete =
-		!c.states[UNDO_PENDING] && !c.states[UNDO_BLOCKED] && !c.states[UNDO_CONFLICT];
-	return complete || cli->dry_run ? EXIT_DONE : EXIT_DEGRADED;
+	return is_complete(u, &c) || cli->dry_run ? EXIT_DONE : EXIT_DEGRADED;
 }
 
 static int run_undo(struct cli *cli)
@@ -118,7 +128,8 @@ const struct command command_undo = {
 		"continuous backup. They are converted if the table has been altered since. It "
 		"shows what it would change, and asks. Triggers do not "
 		"fire. Repeat the command to finish an interrupted undo. Exit code 3: some rows "
-		"were left alone, because of a later write or a constraint; 8: it was refused.",
+		"were left alone, because of a later write or a constraint, or all changed columns "
+		"were dropped; 8: it was refused.",
 	.flags = flags,
 	.run = run_undo,
 };

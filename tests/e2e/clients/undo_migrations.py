@@ -226,6 +226,10 @@ def what_cannot_be_restored(sql):
     check("a row whose old value does not fit is left alone", [(r["key"], r["left"]) for r in result["rows"]],
           [({"id": 1}, "the old value of word does not fit its current type")])
     check("and the other is converted", sql("SELECT * FROM v"), [(1, 0, 0), (2, 22, 2)])
+    only_dropped = last_write(sql, "CREATE TABLE thin(id INT PRIMARY KEY, gone INT)",
+                              "INSERT INTO thin VALUES(1, 1)", "UPDATE thin SET gone = 0")
+    sql("ALTER TABLE thin DROP gone")
+    check("an undo that can restore nothing ends with 3", undo(only_dropped, status=(3,))["undone"], 0)
     for change, reason in (("ALTER TABLE v DROP PRIMARY KEY, ADD PRIMARY KEY(n)", "another primary key"),
                            ("TRUNCATE v", "table v was truncated since"), ("DROP TABLE v", "truncated")):
         sql(change)
@@ -262,6 +266,11 @@ def restores_that_alter_table_would_contradict(sessions):
             ("INT", "1", "ADD KEY((v + 1))", "new or changed expression"),
             ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", "changed expression"),
             ("INT AS (id * 2) STORED", "DEFAULT", "ADD n INT DEFAULT 4", None),
+            ("DECIMAL(9,1) AS (id / 3) STORED", "DEFAULT", "MODIFY v DECIMAL(9,3) AS (id / 3) STORED",
+             "changed expression"),
+            ("DECIMAL(5,1), g VARCHAR(9) AS (CONCAT(v)) STORED", "1.5, DEFAULT", "MODIFY v DECIMAL(7,3)",
+             "changed expression"),
+            ("INT, g BIGINT AS (v * 2) STORED", "3, DEFAULT", "MODIFY v BIGINT", None),
             ("INT", "1", "ADD n INT NOT NULL", "the default of the new column n"),
             ("INT", "1", "DROP v, ADD v INT DEFAULT 7", None),
             ("INT", "2", "MODIFY v ENUM('3', '1', '2')", "cannot be converted"),
