@@ -70,7 +70,7 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 	code = transact_park(ns, e);
 	if (!code)
 		code = run_write_ready(run, e);
-	if (!code && ns->schema.autoincrement_n && t->counters.n)
+	if (!code && t->counters.n && sequences_exist(run->c))
 		code = sequences_before(&ns->sequences, run->c, &t->counters, e);
 	return code ? code : transact_apply(t, 0, CAPTURE_ROWS, e);
 }

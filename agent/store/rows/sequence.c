@@ -21,6 +21,12 @@ void sequences_forget(struct sequences *q)
 	q->used = false;
 }
 
+bool sequences_exist(struct connection *c)
+{
+	return sqlite3_table_column_metadata(c->db, "main", "sqlite_sequence", NULL, NULL, NULL,
+					     NULL, NULL, NULL) != SQLITE_ERROR;
+}
+
 int64_t sequences_counter(const struct sequences *q, const char *table)
 {
 	for (size_t i = 0; i < q->known.n; i++)

@@ -37,6 +37,8 @@ struct sequences {
 /* Call this when changes since the last sequences_after() were undone, or the table may have
  * changed in another way. */
 void sequences_forget(struct sequences *q);
+/* Whether sqlite_sequence exists. It outlasts the last table with AUTOINCREMENT. */
+bool sequences_exist(struct connection *c);
 /* Call before a statement that may change the counters of these tables. */
 int sequences_before(struct sequences *q, struct connection *c,
 		     const struct statement_tables *tables, struct err *e);

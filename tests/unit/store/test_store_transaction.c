@@ -289,6 +289,17 @@ static void everybody_gets_a_rowid_of_their_own(void **state)
 	assert_int_equal(look(f, "SELECT count(*) FROM plain"), 3);
 }
 
+static void counters_are_replicated_when_no_table_uses_them(void **state)
+{
+	struct fixture *f = *state;
+
+	rig_must(&f->g, "CREATE TABLE gone(id INTEGER PRIMARY KEY AUTOINCREMENT); DROP TABLE gone");
+	must(&f->a, "INSERT INTO sqlite_sequence VALUES('later', 7)");
+	rig_must(&f->g, "UPDATE t SET v=11 WHERE id=1");
+	must_commit(&f->a);
+	assert_int_equal(look(f, "SELECT sum(seq) FROM sqlite_sequence"), 7);
+}
+
 static void what_a_locking_query_returns_is_locked(void **state)
 {
 	struct fixture *f = *state;
@@ -716,6 +727,7 @@ int main(void)
 		T(savepoints_outlast_parking),
 		cmocka_unit_test(a_write_that_is_stopped_takes_nothing_else_with_it),
 		cmocka_unit_test(a_failed_read_ends_a_transaction_that_reads),
+		T(counters_are_replicated_when_no_table_uses_them),
 		T(the_idle_and_the_long_end),
 		T(a_rewind_ends_them),
 		T(a_later_rollback_ends_an_abandoned_transaction),
