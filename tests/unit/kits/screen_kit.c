@@ -77,7 +77,7 @@ static void trim(struct buf *b, size_t from)
 
 static void add_line(struct buf *b, int y, struct look *looks, size_t *looks_n)
 {
-	cchar_t cells[1024];
+	cchar_t cells[1024] = {}; /* a line with wide characters fills fewer than COLS */
 	char bytes[CCHARW_MAX * MB_LEN_MAX];
 	char letters[1024];
 	size_t begin = b->len;
