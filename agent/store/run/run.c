@@ -410,12 +410,17 @@ static int run_ddl(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
+static bool sets_counters(const struct statement *st)
+{
+	return st->sequence && !st->numbers && st->changes.n == 1 &&
+	       st->changes.tables[0] == table_hash("sqlite_sequence");
+}
+
 static bool may_reset_counters(const struct run *run, const struct statement *st)
 {
 	if (define_asked(run) || st->kind == STATEMENT_SCHEMA)
 		return !st->always && !temporary_is_defined(slice_str(sqlite3_sql(st->stmt)));
-	return st->sequence && !st->numbers && st->changes.n == 1 &&
-	       st->changes.tables[0] == table_hash("sqlite_sequence");
+	return sets_counters(st);
 }
 
 int run_prepared(struct run *run, struct statement *st, const struct sql_statement *q,
@@ -450,6 +455,10 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 		return code;
 	if (define_asked(run))
 		return run_defining(run, st, e);
+	/* After other writers, a transaction's records can only raise counters (applier.grows). So
+	 * one that sets them keeps other writers out, as for a schema change. */
+	if (run->step && sets_counters(st) && run->ns->capture.write_set)
+		run->ns->capture.write_set->all = true;
 	switch (st->kind) {
 	case STATEMENT_READ:
 		code = run_hooks.claims_run(run, st, q->params, step_plain, e);

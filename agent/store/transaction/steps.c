@@ -287,7 +287,8 @@ static int settle(struct transaction *t, struct run *run, struct suspects *ret_s
 	/* Schema changes may be part of the records only if these are applied to the state on which
 	 * they were made. */
 	if (!code && x->write_set.all && t->first != x->version)
-		code = err_set(e, ERR_CONFLICT, "cannot change the schema after concurrent writes");
+		code = err_set(e, ERR_CONFLICT,
+			       "cannot change the schema or counters after concurrent writes");
 	if (!code)
 		code = steps_admit_bytes(t, t->records.len, e);
 	if (code)

@@ -289,12 +289,33 @@ static void everybody_gets_a_rowid_of_their_own(void **state)
 	assert_int_equal(look(f, "SELECT count(*) FROM plain"), 3);
 }
 
-static void counters_are_replicated_when_no_table_uses_them(void **state)
+static void counters_that_it_sets_keep_other_writers_out(void **state)
 {
 	struct fixture *f = *state;
 
-	rig_must(&f->g, "CREATE TABLE gone(id INTEGER PRIMARY KEY AUTOINCREMENT); DROP TABLE gone");
-	must(&f->a, "INSERT INTO sqlite_sequence VALUES('later', 7)");
+	rig_must(&f->g, "CREATE TABLE gone(id INTEGER PRIMARY KEY AUTOINCREMENT); DROP TABLE gone;"
+			"INSERT INTO sqlite_sequence VALUES('lowered', 50), ('deleted', 100)");
+	must(&f->a, "INSERT INTO sqlite_sequence VALUES('added', 7)");
+	must(&f->a, "UPDATE sqlite_sequence SET seq=1 WHERE name='lowered'");
+	must(&f->a, "DELETE FROM sqlite_sequence WHERE name='deleted'");
+	rig_refused(&f->g, "UPDATE t SET v=11 WHERE id=1", ERR_LOCKED, "namespace");
+	must_commit(&f->a);
+	assert_int_equal(look(f, "SELECT sum(seq) FROM sqlite_sequence"), 8);
+
+	must(&f->a, "DELETE FROM t WHERE id=2");
+	rig_must(&f->g, "UPDATE t SET v=11 WHERE id=1");
+	must_fail(&f->a, "DELETE FROM sqlite_sequence", ERR_CONFLICT);
+}
+
+static void counters_that_its_trigger_sets_are_replicated(void **state)
+{
+	struct fixture *f = *state;
+
+	/* No table has AUTOINCREMENT any more. */
+	rig_must(&f->g, "CREATE TABLE gone(id INTEGER PRIMARY KEY AUTOINCREMENT); DROP TABLE gone;"
+			"CREATE TRIGGER counts AFTER DELETE ON t BEGIN "
+			"INSERT INTO sqlite_sequence VALUES('later', 7); END");
+	must(&f->a, "DELETE FROM t WHERE id=2");
 	rig_must(&f->g, "UPDATE t SET v=11 WHERE id=1");
 	must_commit(&f->a);
 	assert_int_equal(look(f, "SELECT sum(seq) FROM sqlite_sequence"), 7);
@@ -727,7 +748,8 @@ int main(void)
 		T(savepoints_outlast_parking),
 		cmocka_unit_test(a_write_that_is_stopped_takes_nothing_else_with_it),
 		cmocka_unit_test(a_failed_read_ends_a_transaction_that_reads),
-		T(counters_are_replicated_when_no_table_uses_them),
+		T(counters_that_it_sets_keep_other_writers_out),
+		T(counters_that_its_trigger_sets_are_replicated),
 		T(the_idle_and_the_long_end),
 		T(a_rewind_ends_them),
 		T(a_later_rollback_ends_an_abandoned_transaction),
