@@ -7,6 +7,7 @@
 #include "console/cluster/status_upkeep.h"
 #include "console/data/feed/log_range.h"
 #include "console/data/feed/moment.h"
+#include "console/data/feed/namespaces.h"
 #include "console/data/sql/query.h"
 #include "console/watch/observe/search.h"
 
@@ -139,6 +140,28 @@ static void put_backup(struct buf *b, const json_t *backup, bool searched)
 				    : "unknown, since the nodes' logs cannot be read");
 }
 
+/* The namespaces whose logs have no old values. NULL: they cannot be listed. */
+static json_t *without_old_values(struct cli *cli, struct buf *b)
+{
+	json_t *all, *names;
+	struct err e;
+
+	if (namespaces_ask(cli->client, cli->conf, &all, &e))
+		return NULL;
+	names = json_array();
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *namespace = json_array_get(all, i);
+		if (!json_field_flag(namespace, "undo"))
+			json_array_append(names, json_object_get(namespace, "name"));
+	}
+	size_t n = json_array_size(names);
+	if (n)
+		buf_printf(b, "undo: needs the continuous backup for %s%s, where UNDO is not on\n",
+			   json_string_value(json_array_get(names, 0)), n > 1 ? " and others" : "");
+	json_decref(all);
+	return names;
+}
+
 /* The continuous backup has what the nodes have discarded, since its last gap. NULL: a log cannot
  * be read. */
 static json_t *undo_reach(struct cli *cli, const struct cluster_view *view,
@@ -169,7 +192,9 @@ static json_t *undo_reach(struct cli *cli, const struct cluster_view *view,
 		buf_printf(b, "undo: the history reaches back to %.19sZ\n", since);
 	else
 		buf_put_text(b, "undo: the history reaches back to the first transaction\n");
-	return rc ? NULL : json_pack("{s:s?}", "since", since_us ? since : NULL);
+	return rc ? NULL
+		  : json_pack("{s:s?,s:o?}", "since", since_us ? since : NULL, "without_old_values",
+			      without_old_values(cli, b));
 }
 
 static json_t *first_certificate(const struct cluster_view *view, struct buf *b)

@@ -339,7 +339,7 @@ def feeds_and_options(sql):
     check("a search shows which database was dropped",
           [found["values"] for found in search("drop", "database", TWIN)], [f"DROP DATABASE {TWIN}"])
     check("drover data says how far an undo reaches", json.loads(cluster.run("data", "-o", "json"))["undo"],
-          {"since": None})
+          {"since": None, "without_old_values": [WRONG]})
 
 
 def main():
