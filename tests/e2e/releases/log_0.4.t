@@ -54,7 +54,9 @@ run_is 0 'a new namespace needs no option' d undo "$(last_write 'DELETE FROM t' 
 
 must_on_cluster 'CREATE TABLE ids(id INT AUTO_INCREMENT PRIMARY KEY); BEGIN; INSERT INTO ids VALUES (); COMMIT' main
 run_is 0 'wal reads the whole log' old wal leader --from 1 -o json
-is "$out" "$(d wal leader --from 1 -o json)" 'as the new console does'
+# The node may append a mark between two reads.
+consoles_agree() { diff <(old wal leader --from 1 -o json) <(d wal leader --from 1 -o json); }
+wait_for 30 consoles_agree
 run_is 0 'search finds a change by its user' old search wal table:main.t op:update user:root
 like "$out" "$position" 'with its position'
 run_is 0 'undo works with whole rows' old undo "$(last_write 'DELETE FROM v' app)" -d app --yes
