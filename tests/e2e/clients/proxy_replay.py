@@ -331,12 +331,23 @@ def new_databases():
         eventually(lambda: {(name,) for name in made} <= set(direct(2).must("SHOW DATABASES")), True)
         time.sleep(0.2)
         cluster.run("kill", "n1", "--yes")
-        for result, name in zip(results, made):
+        for s, result, name in zip(sessions, results, made):
             check(f"CREATE DATABASE is completed after a cut of {cut}",
-                  [result.result(), "latin1_bin" in boss.must(f"SHOW CREATE DATABASE {name}")[0][1]],
+                  [result.result(), "latin1_bin" in s.must(f"SHOW CREATE DATABASE {name}")[0][1]],
                   [1, True])
         cluster.run("start", "n1")
         cluster.run("fault", "clear")
+
+
+def lagging_node():
+    """A node that has not heard of a database may wait or fail, but must not deny that it exists."""
+    lead(1, 1, 1)
+    for cut in "n1>n3", "n2>n3":
+        cluster.run("fault", "add", cut, "cut", "--yes")
+    direct(1).must("CREATE DATABASE unheard_of")
+    result = boss("SHOW CREATE DATABASE unheard_of")
+    cluster.run("fault", "clear")
+    assert result != 1049
 
 
 def without_replay():

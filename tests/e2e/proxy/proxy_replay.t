@@ -19,5 +19,6 @@ for case in ${CASES:-killed_node new_leader frozen_node failure_during_a_replay 
 	lock_holder expired without_replay}; do
 	python_checks proxy_replay.py "$case"
 done
+known_fault='SHOW CREATE DATABASE trusts the list of databases on its node' python_checks proxy_replay.py lagging_node
 verify_ok 'all nodes have the same data'
 finish
