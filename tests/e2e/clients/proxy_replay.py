@@ -335,6 +335,7 @@ def new_databases():
             check(f"CREATE DATABASE is completed after a cut of {cut}",
                   [result.result(), "latin1_bin" in s.must(f"SHOW CREATE DATABASE {name}")[0][1]],
                   [1, True])
+            eventually(lambda: "latin1_bin" in str(boss(f"SHOW CREATE DATABASE {name}")), True)
         cluster.run("start", "n1")
         cluster.run("fault", "clear")
 
