@@ -2,6 +2,7 @@
 
 #include "agent/store/sqlite/own_sql.h"
 #include "common/array.h"
+#include "common/mysql/temporary.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -207,8 +208,12 @@ static void send_row(struct capture *k, const struct sequence_row *old,
 	struct value v = value_int(now ? now->value : 0);
 	record_put_sequence(k->out, slice_str(table), now ? &v : NULL);
 	k->records++;
-	if (k->write_set)
-		write_set_table(k->write_set, WRITE_SET_USES, table_hash(table));
+	if (!k->write_set)
+		return;
+	write_set_table(k->write_set, WRITE_SET_USES, table_hash(table));
+	/* After other writers, a transaction's records can only raise counters (applier.grows). */
+	if (old && (!now || now->value < old->value) && !temporary_is(slice_str(table)))
+		k->write_set->all |= k->write_set->step;
 }
 
 static bool has_row(const struct sequence_rows *r, const char *table)

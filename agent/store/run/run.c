@@ -410,17 +410,11 @@ static int run_ddl(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
-static bool sets_counters(const struct statement *st)
-{
-	return st->sequence && !st->numbers && st->changes.n == 1 &&
-	       st->changes.tables[0] == table_hash("sqlite_sequence");
-}
-
 static bool may_reset_counters(const struct run *run, const struct statement *st)
 {
 	if (define_asked(run) || st->kind == STATEMENT_SCHEMA)
 		return !st->always && !temporary_is_defined(slice_str(sqlite3_sql(st->stmt)));
-	return sets_counters(st);
+	return st->sets_counters;
 }
 
 int run_prepared(struct run *run, struct statement *st, const struct sql_statement *q,
@@ -457,7 +451,7 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 		return run_defining(run, st, e);
 	/* After other writers, a transaction's records can only raise counters (applier.grows). So
 	 * one that sets them keeps other writers out, as for a schema change. */
-	if (run->step && sets_counters(st) && run->ns->capture.write_set)
+	if (run->step && st->sets_counters && run->ns->capture.write_set)
 		run->ns->capture.write_set->all = true;
 	switch (st->kind) {
 	case STATEMENT_READ:

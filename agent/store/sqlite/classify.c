@@ -207,6 +207,8 @@ static int authorize_row(struct connection *c, int action, const char *table, co
 		k->stats = true;
 	} else if (strcasecmp(table, "sqlite_sequence") == 0) {
 		k->sequence = true;
+		/* MySQL's triggers insert and delete rows there for their own use. */
+		k->sets_counters |= !within || action == SQLITE_UPDATE;
 		k->counters = STATEMENT_TABLES_ALL;
 	} else if (action == SQLITE_INSERT && c->schema && c->autoincrements(c->schema, table)) {
 		k->sequence = k->numbers = true;
@@ -418,6 +420,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 		st->writes_migration = k->writes_migration;
 		st->sequence = k->sequence;
 		st->numbers = k->numbers;
+		st->sets_counters = k->sets_counters;
 		st->keeps = k->calls;
 		st->counters = k->counters;
 		st->is_insert = token_follows(slice_of(text, n), 0, "INSERT") ||

@@ -21,7 +21,8 @@
 
 /* What the authorizer reported while one statement was prepared. */
 struct classify {
-	bool schema, create_table, select, drop_table, alter, always, stats, sequence, numbers;
+	bool schema, create_table, select, drop_table, alter, always, stats;
+	bool sequence, numbers, sets_counters; /* as in struct statement */
 	bool setting, defer, reads_rows, writes_permanent, writes_migration;
 	bool calls;    /* it calls a stored program that may write (interpreter.h) */
 	char *inserts; /* the first table that rows are inserted into; freed as `object` is */

@@ -57,9 +57,10 @@ struct statement {
 	sqlite3_stmt *stmt;
 	enum statement_kind kind;
 	uint32_t params_n, columns_n;
-	bool idle;     /* WRITE: a schema statement that finds nothing to do */
-	bool sequence; /* may change sqlite_sequence, */
-	bool numbers;  /* … by an insert into a table with AUTOINCREMENT */
+	bool idle;	    /* WRITE: a schema statement that finds nothing to do */
+	bool sequence;	    /* may change sqlite_sequence, */
+	bool numbers;	    /* … by an insert into a table with AUTOINCREMENT */
+	bool sets_counters; /* it writes sqlite_sequence itself, or its triggers update that */
 	bool keeps;    /* has FAIL or calls a program: an error may leave earlier rows changed */
 	bool calls;    /* it calls a stored program */
 	bool replaces; /* contains the word REPLACE: it may delete conflicting rows */

@@ -307,6 +307,36 @@ static void counters_that_it_sets_keep_other_writers_out(void **state)
 	must_fail(&f->a, "DELETE FROM sqlite_sequence", ERR_CONFLICT);
 }
 
+static void counters_that_its_triggers_set_keep_other_writers_out(void **state)
+{
+	static const struct {
+		const char *body;
+		int64_t counter;
+	} cases[] = {
+		{"UPDATE sqlite_sequence SET seq=1", 1},
+		{"UPDATE sqlite_sequence SET seq=seq+10", 60},
+		{"DELETE FROM sqlite_sequence", 0},
+		{"DELETE FROM sqlite_sequence; INSERT INTO sqlite_sequence VALUES('n', 2)", 2},
+	};
+	struct fixture *f = *state;
+	char sql[300];
+
+	rig_must(&f->g, "CREATE TABLE n(id INTEGER PRIMARY KEY AUTOINCREMENT)");
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		snprintf(sql, sizeof sql,
+			 "DELETE FROM sqlite_sequence; INSERT INTO sqlite_sequence VALUES('n', 50);"
+			 "CREATE TRIGGER sets AFTER UPDATE ON t WHEN new.id=2 BEGIN %s; END",
+			 cases[i].body);
+		rig_must(&f->g, sql);
+		must(&f->a, "UPDATE t SET v=v+1 WHERE id=2");
+		rig_refused(&f->g, "DELETE FROM t WHERE id=1", ERR_LOCKED, "namespace");
+		must_commit(&f->a);
+		assert_int_equal(look(f, "SELECT coalesce(sum(seq), 0) FROM sqlite_sequence"),
+				 cases[i].counter);
+		rig_must(&f->g, "DROP TRIGGER sets");
+	}
+}
+
 static void counters_that_its_trigger_sets_are_replicated(void **state)
 {
 	struct fixture *f = *state;
@@ -749,6 +779,7 @@ int main(void)
 		cmocka_unit_test(a_write_that_is_stopped_takes_nothing_else_with_it),
 		cmocka_unit_test(a_failed_read_ends_a_transaction_that_reads),
 		T(counters_that_it_sets_keep_other_writers_out),
+		T(counters_that_its_triggers_set_keep_other_writers_out),
 		T(counters_that_its_trigger_sets_are_replicated),
 		T(the_idle_and_the_long_end),
 		T(a_rewind_ends_them),
