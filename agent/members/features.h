@@ -85,7 +85,7 @@ enum feature {
 	FEATURE_TYPED_REQUESTS,
 	/* Leaders may request leases (agent/raft/lease.h). */
 	FEATURE_LEASE,
-	/* Users may have the role proxy, and clients can be fenced (SQL_FENCE). */
+	/* Users may have the role proxy, and clients can be fenced (REQUEST_FENCE). */
 	FEATURE_PROXY,
 	/* Table privileges, definers, events, geometry and the SQL functions that came with them.
 	 */

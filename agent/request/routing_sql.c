@@ -143,7 +143,7 @@ static int decode(struct job *job, struct err *e)
 	return check_statements(job, e);
 }
 
-static int take_files(struct job *job, struct sql_statement q, struct err *e)
+static int admit_files(struct job *job, struct sql_statement q, struct err *e)
 {
 	struct features *f = job->service->features;
 	struct value ops = q.params_n == 1 ? value_get(&q.params) : value_null();
@@ -158,10 +158,15 @@ static int take_files(struct job *job, struct sql_statement q, struct err *e)
 	return 0;
 }
 
+static bool is_native_admin(const struct job *job)
+{
+	return job_role(job) == LINK_ROLE_ADMIN && !job->local;
+}
+
 static void route_undo(struct job *job)
 {
-	job->request.undoes = true;
-	if (job_role(job) == LINK_ROLE_ADMIN && !job->local)
+	job->request.may_undo = true;
+	if (is_native_admin(job))
 		service_route(job);
 	else
 		job_fail(job, ERR_AUTH, "only an admin can undo a transaction, with 'drover undo'");
@@ -174,10 +179,8 @@ static void route_text(struct job *job, const struct sql_statement *s)
 	bool step = job->sql.step != SQL_STEP_NONE;
 	struct command c = {.verb = COMMAND_NONE};
 	struct err e;
-	int rc = slice_eq(s->text, slice_str(FS_STATEMENT)) ? take_files(job, *s, &e)
-							    : command_parse(s->text, &c, &e);
 
-	if (rc < 0)
+	if (command_parse(s->text, &c, &e) < 0)
 		job_fail_err(job, &e);
 	else if (c.verb == COMMAND_NAMESPACE && step)
 		job_fail(
@@ -189,12 +192,6 @@ static void route_text(struct job *job, const struct sql_statement *s)
 		conflict_requests_begin(job, &c.on_conflict);
 	else if (c.verb != COMMAND_NONE && !step)
 		command_begin(job, &c, s);
-	else if (!step && slice_eq(s->text, slice_str(MERGE_STATEMENT)) &&
-		 (job_role(job) == LINK_ROLE_NODE ||
-		  (job_role(job) == LINK_ROLE_ADMIN && !job->local)))
-		conflict_requests_begin(job, NULL);
-	else if (step && slice_eq(s->text, slice_str(UNDO_STATEMENT)))
-		route_undo(job);
 	else
 		route_named(job);
 }
@@ -210,9 +207,9 @@ static void route_fence(struct job *job)
 
 	if (job->request.user || q->statements_n || q->step != SQL_STEP_NONE) {
 		job_fail(job, ERR_AUTH, "only nodes may fence a client");
-	} else if (!(q->flags & SQL_FENCE)) {
+	} else if (q->kind == REQUEST_CATCH_UP) {
 		service_resolve(job, reply_caught_up);
-	} else if (q->flags & SQL_META) {
+	} else if (q->kind == REQUEST_FENCE_META) {
 		job->group = META_GROUP;
 		job->ns = META_NS;
 		service_write(job);
@@ -230,9 +227,18 @@ void service_sql(struct job *job)
 		return;
 	}
 	struct sql_statement first = sql_first_statement(&job->sql);
-	if (job->sql.flags & (SQL_FENCE | SQL_META))
+	enum request_kind kind = job->sql.kind;
+	bool step = job->sql.step != SQL_STEP_NONE;
+	if (request_kind_fences(kind) || kind == REQUEST_CATCH_UP)
 		route_fence(job);
-	else if (job->sql.statements_n == 1 && !first.descriptor.kind)
+	else if (kind == REQUEST_FILES && admit_files(job, first, &e))
+		job_fail_err(job, &e);
+	else if (kind == REQUEST_MERGE && !step &&
+		 (job_role(job) == LINK_ROLE_NODE || is_native_admin(job)))
+		conflict_requests_begin(job, NULL);
+	else if (kind == REQUEST_UNDO && step)
+		route_undo(job);
+	else if (kind == REQUEST_SQL && job->sql.statements_n == 1 && !first.descriptor.kind)
 		route_text(job, &first);
 	else
 		route_named(job);

@@ -326,7 +326,7 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 	r->results_n = 0;
 	r->settled = r->changed = false;
 	r->awaits = AWAITS_NOTHING;
-	bool fences = r->sql->flags & SQL_FENCE;
+	bool fences = request_kind_fences(r->sql->kind);
 	if (!fences && retry_respond(ns, r))
 		return 0;
 	if (b->closed ||

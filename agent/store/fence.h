@@ -19,7 +19,7 @@
 
 #include "agent/store/execute.h"
 
-/* For a request with SQL_FENCE. An error leaves the namespace broken. */
+/* For REQUEST_FENCE and REQUEST_FENCE_META. An error leaves the namespace broken. */
 int fence_execute(struct batch *b, struct store_request *r, struct err *e);
 
 #endif

@@ -73,46 +73,40 @@ const struct namespace_hooks namespace_hooks = {
 	.forget_ranges = ranges_forget,
 };
 
-/* For a statement that came without a descriptor. */
-static enum sql_kind kind_of(const struct run *run, const struct sql_statement *q)
+static int run_vacuum(struct run *run, const struct sql_statement *q, struct err *e)
 {
-	if (candidate_is_vacuum(q->text))
-		return SQL_KIND_VACUUM;
-	if (run->r->privileges_of && run->ns && slice_eq(q->text, slice_str(MERGE_STATEMENT)))
-		return SQL_KIND_MERGE;
-	return slice_eq(q->text, slice_str(FS_STATEMENT)) ? SQL_KIND_FILES : q->descriptor.kind;
+	if (run->r->statement || run->step || (run->ns && run->r->change != CHANGE_PREPARED))
+		return run_sqlite(run, q, e); /* which rejects it */
+	/* On the writer, the nodes have already vacuumed (online/request.h), so nothing is left to
+	 * do. */
+	run->writes = !run->ns;
+	run_put_done(run, run->changes, 0);
+	return 0;
 }
 
+static int run_merge(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	int code = run->r->read_only ? read_only_refuse(run->r->sql->namespace, e)
+				     : merge_run(run, q, e);
+
+	if (!code)
+		run_put_done(run, run->changes, run->last_rowid);
+	return code;
+}
+
+/* SQLite rejects a merge that its sender may not make. */
 static int run_kind(struct run *run, const struct sql_statement *q, struct err *e)
 {
-	int code = 0;
-
 	if (define_asked(run))
 		return run_definition(run, q, e);
-	switch (q->descriptor.kind) {
-	case SQL_KIND_EACH_ROW:
-		return each_row_run(run, q, e);
-	case SQL_KIND_FILES:
+	if (run->r->sql->kind == REQUEST_FILES)
 		return files_run(run, q, e);
-	case SQL_KIND_MERGE:
-		code = run->r->read_only ? read_only_refuse(run->r->sql->namespace, e)
-					 : merge_run(run, q, e);
-		break;
-	case SQL_KIND_VACUUM:
-		if (run->r->statement || run->step ||
-		    (run->ns && run->r->change != CHANGE_PREPARED))
-			return run_sqlite(run, q, e); /* which rejects it */
-		/* On the writer, the nodes have already vacuumed (online/request.h), so nothing is
-		 * left to do. */
-		run->writes = !run->ns;
-		break;
-	default:
-		return run_sqlite(run, q, e);
-	}
-	if (!code)
-		run_put_done(run, run->changes,
-			     q->descriptor.kind == SQL_KIND_MERGE ? run->last_rowid : 0);
-	return code;
+	if (run->r->sql->kind == REQUEST_MERGE && run->r->privileges_of && run->ns)
+		return run_merge(run, q, e);
+	if (q->descriptor.kind == SQL_KIND_EACH_ROW)
+		return each_row_run(run, q, e);
+	return q->descriptor.kind == SQL_KIND_VACUUM ? run_vacuum(run, q, e)
+						     : run_sqlite(run, q, e);
 }
 
 static int dispatch(struct run *run, const struct sql_statement *given, struct err *e)
@@ -120,13 +114,14 @@ static int dispatch(struct run *run, const struct sql_statement *given, struct e
 	struct sql_statement q = *given;
 	struct buf space;
 
-	if (run->r->undoes)
+	if (run->r->sql->kind == REQUEST_UNDO && run->r->may_undo)
 		return undo_batch_run(run, &q, e);
 	if (q.descriptor.kind)
 		return run_kind(run, &q, e);
 	buf_init(&space, 2 * (size_t)SQL_REQUEST_BYTES_MAX);
 	legacy_statement_read(&q, run->r->sql->flags, run->ns ? NULL : &space);
-	q.descriptor.kind = kind_of(run, &q);
+	if (candidate_is_vacuum(q.text))
+		q.descriptor.kind = SQL_KIND_VACUUM;
 	local_set_user(run->r->sql->user);
 	int code = run_kind(run, &q, e);
 	local_set_user((struct slice){0});

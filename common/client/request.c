@@ -539,6 +539,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 	buf_clear(&k->body);
 	if (r->passed_on) {
 		const struct sql_request *q = r->passed_on;
+		head.kind = q->kind;
 		head.flags = q->flags;
 		head.schema = q->schema;
 		head.schema_ns = q->schema_ns;

@@ -14,9 +14,6 @@ enum sql_kind {
 	SQL_KIND_SQLITE,   /* SQL for SQLite, and not one of drover's own statements */
 	SQL_KIND_EACH_ROW, /* a script of agent/store/run/each_row.h */
 	SQL_KIND_VACUUM,
-	/* These are never sent; the store finds them out. */
-	SQL_KIND_FILES,
-	SQL_KIND_MERGE,
 };
 
 enum sql_trait {

@@ -35,8 +35,8 @@
 #define DROVER_COMMON_PROTO_FS_H
 
 #include "common/proto/chunk.h"
+#include "common/proto/sql.h"
 
-#define FS_STATEMENT "FILES ?"
 #define FS_ROOT 1
 #define FS_NAME_MAX 255
 #define FS_PATH_MAX 4096		    /* of FS_WALK and of a symbolic link's target */

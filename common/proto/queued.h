@@ -21,7 +21,7 @@
 #ifndef DROVER_COMMON_PROTO_QUEUED_H
 #define DROVER_COMMON_PROTO_QUEUED_H
 
-#include "common/proto/value.h"
+#include "common/proto/sql.h"
 
 enum queued_flag {
 	QUEUED_FORWARDED = 1,	 /* it was sent to the leader before, and may have been executed */
@@ -75,10 +75,8 @@ void row_change_json(struct buf *b, const struct row_change *change);
 /* Appends one of its rows as a JSON object. */
 void row_change_json_row(struct buf *b, const struct row_change *change, struct rd row);
 
-/* The requests of agent/store/merge/merge.h. */
-#define MERGE_STATEMENT "MERGE ?"
-
-/* With their further parameters. A user is NULL for an admin, who may handle all conflicts. */
+/* The first parameter of a REQUEST_MERGE, each with its further ones. A user is NULL for an admin,
+ * who may handle all conflicts. */
 enum merge_verb {
 	/* Node id, node name, queue id, namespace id, the replica's wall clock, and transactions.
 	 * The result's `changes` is the position: the number of the last of them that is merged, or

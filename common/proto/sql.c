@@ -17,9 +17,34 @@
 #define ANSWER_QUEUED 4
 #define ANSWER_DETAILED 5 /* an error */
 #define ANSWER_IDS 6	  /* a prefix of any other version */
-#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL | SQL_GRANTS | SQL_USER)
+#define FLAG_FENCE (1u << 28)
+#define FLAG_META (1u << 29)
+#define WIRE_FLAGS                                                                         \
+	(SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL | SQL_GRANTS | SQL_USER | FLAG_FENCE | \
+	 FLAG_META)
 #define HAS_SCHEMA_NS (1ull << 32)
 #define HAS_REPLAY (1ull << 33)
+
+static uint32_t flags_of_kind(enum request_kind kind)
+{
+	return (request_kind_fences(kind) ? FLAG_FENCE : 0) |
+	       (kind == REQUEST_FENCE_META || kind == REQUEST_CATCH_UP ? FLAG_META : 0);
+}
+
+static enum request_kind kind_of(const struct sql_request *q, uint64_t flags)
+{
+	if (flags & FLAG_FENCE)
+		return flags & FLAG_META ? REQUEST_FENCE_META : REQUEST_FENCE;
+	if (flags & FLAG_META)
+		return REQUEST_CATCH_UP;
+	struct sql_statement s = sql_first_statement(q);
+	if (q->statements_n != 1 || s.descriptor.kind)
+		return REQUEST_SQL;
+	return slice_eq(s.text, slice_str(FS_STATEMENT))      ? REQUEST_FILES
+	       : slice_eq(s.text, slice_str(MERGE_STATEMENT)) ? REQUEST_MERGE
+	       : slice_eq(s.text, slice_str(UNDO_STATEMENT))  ? REQUEST_UNDO
+							      : REQUEST_SQL;
+}
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
@@ -31,7 +56,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	wire_u8(b, head->step == SQL_STEP_NONE ? REQUEST_VERSION : REQUEST_VERSION_STEP);
 	wire_u8(b, (uint8_t)head->mode);
 	wire_u8(b, (uint8_t)head->level);
-	wire_varint(b, (head->flags & ~WIRE_FLAGS) | (head->denied ? SQL_RESTRICTED : 0) |
+	wire_varint(b, (head->flags & ~WIRE_FLAGS) | flags_of_kind(head->kind) |
+			       (head->denied ? SQL_RESTRICTED : 0) |
 			       (head->attached.n ? SQL_ATTACHED : 0) |
 			       (head->lacks ? SQL_GRANTS : 0) | (head->user.n ? SQL_USER : 0) |
 			       (head->reads_detail ? SQL_DETAIL : 0) |
@@ -203,6 +229,7 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	q.max_rows = (uint32_t)max_rows;
 	q.statements_n = (uint32_t)n;
 	q.statements = rd_take(&r, rd_left(&r));
+	q.kind = kind_of(&q, flags);
 	*ret_request = q;
 	return true;
 }

@@ -99,11 +99,27 @@ enum sql_flag {
 /* Only on the wire, for `reads_detail`. Agents up to 0.3.0 ignore it. */
 #define SQL_DETAIL (1u << 22)
 
-/* Only for nodes, from feature level 4 on, and without statements. SQL_FENCE bars `client` from the
- * namespace (agent/store/fence.h). With SQL_META it bars it from group 0; SQL_META alone waits
- * until the node has the latest users and namespaces. */
-#define SQL_FENCE (1u << 28)
-#define SQL_META (1u << 29)
+/* What a request asks for. Every release sends it in the same way, which only sql.c decodes. */
+enum request_kind {
+	REQUEST_SQL,
+	/* One statement, with the kind's text below and the operands as its parameters. */
+	REQUEST_FILES, /* common/proto/fs.h */
+	REQUEST_MERGE, /* agent/store/merge/merge.h */
+	REQUEST_UNDO,  /* common/proto/undo.h */
+	/* No statement. Only for nodes, from feature level 4 on. */
+	REQUEST_FENCE,	    /* bars `client` from the namespace (agent/store/fence.h) */
+	REQUEST_FENCE_META, /* bars it from group 0 */
+	REQUEST_CATCH_UP,   /* waits until the node has the latest users and namespaces */
+};
+#define FS_STATEMENT "FILES ?"
+#define MERGE_STATEMENT "MERGE ?"
+#define UNDO_STATEMENT "UNDO ?, ?"
+
+static inline bool request_kind_fences(enum request_kind kind)
+{
+	return kind == REQUEST_FENCE || kind == REQUEST_FENCE_META;
+}
+
 /* Added to the last sequence number of a client that has been fenced. */
 #define SQL_FENCED (0x7fe7ull << 48)
 
@@ -121,6 +137,7 @@ enum sql_step {
 };
 
 struct sql_request {
+	enum request_kind kind; /* a sender need not set the kinds that have a statement */
 	struct slice namespace;
 	enum sql_mode mode;
 	enum sql_level level;

@@ -12,9 +12,8 @@
 #ifndef DROVER_COMMON_PROTO_UNDO_H
 #define DROVER_COMMON_PROTO_UNDO_H
 
-#include "common/proto/value.h"
+#include "common/proto/sql.h"
 
-#define UNDO_STATEMENT "UNDO ?, ?"
 #define UNDO_CHANGES_MAX 32000
 
 /* What the undo does, which is the opposite of what the transaction did. */

@@ -34,7 +34,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		s = scratch_store_open(SCHEMA);
 	head.transaction++;
 	head.step = SQL_STEP_FIRST;
-	int status = scratch_store_run(s, (struct store_request){.undoes = true}, head,
+	int status = scratch_store_run(s, (struct store_request){.may_undo = true}, head,
 				       UNDO_STATEMENT, params, 2);
 	assert(size || status == 0); /* otherwise the request itself is wrong */
 	head.step = SQL_STEP_ROLLBACK;

@@ -16,7 +16,8 @@ static void submit(struct mysql_session *s, const struct sql_request *head, uint
 	s->parts = (struct result_parts){0};
 	run->purpose = FOR_TAKEOVER;
 	run->step = SQL_STEP_NONE;
-	run->flags = head->flags;
+	run->flags = 0;
+	s->failover->takeover.fences = request_kind_fences(head->kind);
 	run->local = (struct local_request){.user = "mysql",
 					    .role = LINK_ROLE_ADMIN,
 					    .body = buf_slice(&run->body),
@@ -27,7 +28,8 @@ static void submit(struct mysql_session *s, const struct sql_request *head, uint
 
 void takeover_catch_up(struct mysql_session *s, uint32_t timeout_ms, takeover_then *then)
 {
-	struct sql_request head = {.mode = SQL_READ, .level = SQL_LINEARIZABLE, .flags = SQL_META};
+	struct sql_request head = {
+		.kind = REQUEST_CATCH_UP, .mode = SQL_READ, .level = SQL_LINEARIZABLE};
 
 	s->failover->takeover.then = then;
 	submit(s, &head, timeout_ms);
@@ -102,9 +104,9 @@ static void fence_next(struct mysql_session *s)
 		return;
 	}
 	struct slice name = slice_str((const char *)t->namespaces.data + t->next);
-	struct sql_request head = {.namespace = name,
+	struct sql_request head = {.kind = name.n ? REQUEST_FENCE : REQUEST_FENCE_META,
+				   .namespace = name,
 				   .mode = SQL_WRITE,
-				   .flags = name.n ? SQL_FENCE : SQL_FENCE | SQL_META,
 				   .client = t->old_client,
 				   .sequence = SQL_FENCED};
 	t->next += name.n + 1;
@@ -159,14 +161,13 @@ static void take_fence(struct failover *f, const struct sql_answer *a)
 void takeover_answered(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct session_takeover *t = &s->failover->takeover;
-	bool fences = s->run.flags & SQL_FENCE;
 	struct err e;
 
-	if (fences && a->status == ERR_NOT_FOUND) { /* the namespace has been dropped */
+	if (t->fences && a->status == ERR_NOT_FOUND) { /* the namespace has been dropped */
 		fence_next(s);
 	} else if (sql_answer_error(a, &e)) {
 		t->then(s, &e);
-	} else if (fences) {
+	} else if (t->fences) {
 		take_fence(s->failover, a);
 		fence_next(s);
 	} else if (local_applied(s->shared->service, 0) < a->index) { /* another node answered */

@@ -24,6 +24,7 @@ struct session_takeover {
 	uint64_t old_client;
 	struct buf namespaces; /* to be fenced, each ended by a NUL; "": group 0 */
 	size_t next;
+	bool fences;		/* the pending request is a fence, not the wait to catch up */
 	uint64_t last_sequence; /* of the old client's writes */
 	bool has_response;	/* the whole response to last_sequence is stored */
 	bool forgotten;		/* a namespace may have forgotten a write of the command */

@@ -40,7 +40,7 @@ struct store_request {
 	bool needs_no_index;	 /* see reader_execute_many() */
 	bool read_only;		 /* run/read_only.h */
 	bool was_writable;	 /* an earlier try ran without `read_only` */
-	bool undoes;		 /* an admin's undo request (undo/undo_batch.h) */
+	bool may_undo;		 /* an admin has sent it, so it may be a REQUEST_UNDO */
 	/* An earlier attempt may have been executed, in an entry after `sent_after`. */
 	bool resent;
 	uint64_t sent_after;

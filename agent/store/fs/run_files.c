@@ -293,8 +293,7 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 	struct buf replies;
 	struct fs_request_survey s = {0};
 
-	if (ops.type != VALUE_BLOB || !rd_end(&params) || sql->statements_n != 1 ||
-	    sql->step != SQL_STEP_NONE || sql->flags)
+	if (ops.type != VALUE_BLOB || !rd_end(&params) || sql->step != SQL_STEP_NONE || sql->flags)
 		return err_set(e, ERR_INVALID,
 			       "FILES is an internal statement for file operations and takes a "
 			       "blob (drover-formats(7)); use 'drover fs'");

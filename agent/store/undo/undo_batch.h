@@ -11,7 +11,7 @@
  *     checks in the log that they are the rows that it meant.
  *   - A namespace has one open batch at a time.
  *
- * The store trusts a batch, and runs it only if store_request.undoes is set.
+ * The store trusts a batch, and runs it only if store_request.may_undo is set.
  *
  * Threads: the store's.
  */

@@ -336,10 +336,46 @@ static void attached_namespaces_come_back_up_to_their_limit(void **state)
 	buf_done(&b);
 }
 
+/* The flags are those that 0.4.0 sends and expects. */
+static void kinds_travel_as_in_released_versions(void **state)
+{
+	static const struct {
+		enum request_kind kind;
+		uint64_t flags;
+		const char *text;
+		uint32_t statements_n;
+	} cases[] = {
+		{REQUEST_SQL, 0, "SELECT 1", 1},      {REQUEST_FILES, 0, "FILES ?", 1},
+		{REQUEST_MERGE, 0, "MERGE ?", 1},     {REQUEST_UNDO, 0, "UNDO ?, ?", 1},
+		{REQUEST_SQL, 0, "UNDO ?, ?", 2},     {REQUEST_FENCE, 1 << 28, "", 0},
+		{REQUEST_FENCE_META, 3 << 28, "", 0}, {REQUEST_CATCH_UP, 1 << 29, "", 0},
+	};
+	struct sql_request q;
+	struct sql_writer w;
+	struct buf b;
+
+	(void)state;
+	buf_init(&b, 1000);
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		const struct sql_request head = {.kind = cases[i].kind};
+		buf_clear(&b);
+		sql_request_begin(&w, &b, &head, cases[i].statements_n);
+		while (w.n < cases[i].statements_n)
+			sql_request_add(&w, slice_str(cases[i].text), NULL, 0);
+		struct rd flags = rd_of(slice_from(buf_slice(&b), 3));
+		assert_int_equal(rd_varint(&flags), cases[i].flags);
+		assert_true(sql_request_decode(buf_slice(&b), &q));
+		assert_int_equal(q.kind, cases[i].kind);
+		assert_int_equal(q.flags, 0);
+	}
+	buf_done(&b);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_request_comes_back),
+		cmocka_unit_test(kinds_travel_as_in_released_versions),
 		cmocka_unit_test(the_fields_of_a_replay_are_sent_only_if_set),
 		cmocka_unit_test(the_entry_of_the_definitions_and_the_limit_need_their_flags),
 		cmocka_unit_test(a_request_cut_anywhere_is_refused),

@@ -219,7 +219,7 @@ static int64_t fence(struct rig *g, uint64_t client)
 {
 	struct sql_request before = g->sql;
 
-	g->sql.flags = SQL_FENCE;
+	g->sql.kind = REQUEST_FENCE;
 	g->sql.client = client;
 	g->sql.sequence = SQL_FENCED;
 	rig_prepare(g, (const char *const[]){NULL});
