@@ -17,8 +17,8 @@ static bool has_rowid(const struct catalog_table *t)
 	       my_table_column(&t->table, slice_str("_rowid_")) == UINT32_MAX;
 }
 
-/* The store uses these only with integers, so they are for columns that hold the parameter's value
- * as it is. */
+/* Encodes each `column = ?` among the ANDed conditions. The store uses these only with integers, so
+ * only columns that hold an integer parameter's value unchanged are listed. */
 static void put_equalities(struct emit *m, const struct scope *scope, const struct ast *x)
 {
 	const struct scope_table *table;

@@ -274,7 +274,7 @@ void authorize_planned(struct emit *m)
 
 	if (!w.a || !w.a->first || !emit_ok(m))
 		return;
-	/* Nothing must depend on how the planner has resolved names without a database. */
+	/* Also check in the database where the plan runs, however the planner resolved names. */
 	bool runs =
 		d->kind != PLAN_SESSION && !d->attached_n && (w.database.n || !d->needs_database);
 	w.database = w.database.n ? w.database : slice_str("main");

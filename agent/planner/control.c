@@ -52,7 +52,7 @@ void plan_kill(struct emit *m, const struct ast *x)
 	m->d->only_query = x->word == W_QUERY;
 }
 
-/* CREATE USER, GRANT and others may be drover's own; there are no caches to flush. */
+/* CREATE USER, GRANT and the like are left to drover's own parser. FLUSH has no caches to flush. */
 void plan_other(struct emit *m, const struct ast *x)
 {
 	if (x->word == W_RESET && x->first && x->first->word == W_PERSIST) {

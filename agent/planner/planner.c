@@ -40,7 +40,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* For agent/mysql/session/session.c. */
+/* Leaves the statement's tree for agent/mysql/session/session.c to execute. */
 static void leave(struct emit *m, const struct ast *x)
 {
 	m->d->tree = x;

@@ -19,7 +19,7 @@ static void name_of(struct emit *m, const char *scope, struct slice name)
 	d->names_n++;
 }
 
-/* The types of the values: system variables have none. */
+/* Records the type of the value for the last name. System variables get no type. */
 static void keep_type(struct emit *m, struct my_type type)
 {
 	struct plan *d = m->d;
@@ -37,7 +37,7 @@ static void keep_type(struct emit *m, struct my_type type)
 	d->columns[d->names_n - 1].type = type;
 }
 
-/* Also a word alone: SET sql_mode = ANSI. */
+/* Writes the value of an assignment. A bare word is a string: SET sql_mode = ANSI. */
 static void value(struct emit *m, const struct ast *x)
 {
 	switch (x->kind) {

@@ -22,7 +22,7 @@ static const char *database_of(struct emit *m, const struct ast *table, char *re
 	return ret_name;
 }
 
-/* NULL: it is none, or they have to be read first. */
+/* The temporary table of this name. NULL: there is none, or the list must be reloaded first. */
 static const struct catalog_table *find(struct emit *m, const struct ast *table)
 {
 	char name[SQL_NAMESPACE_MAX];

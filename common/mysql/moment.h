@@ -29,7 +29,7 @@ bool moment_read(struct slice text, struct moment *ret);
 struct slice moment_without_offset(struct slice text);
 /* For comparisons every month has 31 days: programs end their ranges with 2024-04-31. */
 bool moment_read_bound(struct slice text, struct moment *ret);
-/* 20240105, 240105, 20240105101112. `micro` and `digits` of the number's fraction. */
+/* Reads 20240105, 240105 or 20240105101112. The caller sets `micro` and `digits` for a fraction. */
 bool moment_of_number(int64_t number, struct moment *ret);
 /* A time ("10:11:12", "1 10:11", "101112"), or the time of a date with one. Longer times than
  * MOMENT_HOURS_MAX are cut to 838:59:59. */
@@ -75,7 +75,7 @@ size_t moment_text(const struct moment *m, char *ret_text);
 /* Formats it like a column's value: 'd' a date, 's' a date and time, 't' a time, with `digits`
  * fractional digits. It does not truncate: a nonzero time or a longer fraction is kept. */
 void moment_fit(struct moment *m, char form, int digits);
-/* Leaves the time. Days without a year and month become hours. */
+/* Removes the date and keeps the time. Days without a year and month become hours. */
 void moment_drop_date(struct moment *m);
 /* Rounds the fraction to so many digits. What would pass the last date or time is cut instead. */
 void moment_round(struct moment *m, int digits);

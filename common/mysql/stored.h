@@ -1,7 +1,7 @@
 /* Values in the form in which a column of MySQL's types keeps them (type.h).
  *
  * A value that does not fit becomes the nearest that does, and a fault tells which error MySQL has
- * for it. Whoever is strict refuses the value then; with IGNORE, or without strict sql_mode, it is
+ * for it. A strict write then rejects the value; with IGNORE, or without strict sql_mode, it is
  * stored. Pure.
  */
 #ifndef DROVER_COMMON_MYSQL_STORED_H

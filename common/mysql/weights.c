@@ -132,7 +132,7 @@ static bool may_be_excepted(const struct weight_level *l, uint32_t c)
 	return l->exceptions && (c >= 0x80 || l->excepted[c / 64] >> c % 64 & 1);
 }
 
-/* Takes the exception's further characters from the text. false: others follow. */
+/* Takes the exception's remaining characters from the text. false: the text does not match. */
 static bool take_rest(const struct exception *x, struct slice *text)
 {
 	for (unsigned i = 1; i < JOINED_MAX && x->characters[i]; i++) {
@@ -226,7 +226,7 @@ static int compare(struct scanner a, struct scanner b, uint32_t pad)
 	}
 }
 
-/* Do two characters of ASCII have one weight each at the first level, and different ones? */
+/* Compares two ASCII characters by their single first-level weights. 0: this does not decide. */
 static int compare_ascii(const struct rule *rule, uint32_t a, uint32_t b)
 {
 	const struct range *r = rule->levels[0].ranges;

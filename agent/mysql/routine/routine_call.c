@@ -63,7 +63,7 @@ static bool find_target(const struct routines *r, struct routine_frame *f,
 	return ret->variable.p || ret->local != CODE_NONE || ret->sent;
 }
 
-/* UINT64_MAX: it has none. */
+/* The lowest number of a ? marker in the tree; UINT64_MAX if it has none. */
 static uint64_t first_param(const struct ast *x)
 {
 	uint64_t least = x->kind == AST_PARAM ? x->number : UINT64_MAX;

@@ -226,7 +226,7 @@ static const struct raised *warning_of(const struct routines *r, const struct as
 	return ret;
 }
 
-/* Of the error that is being handled, else of the last statement. */
+/* GET DIAGNOSTICS: reports on the error that is being handled, or else on the last statement. */
 void routine_diagnose(struct routines *r, const struct ast *x)
 {
 	struct routine_frame *f = r->top;

@@ -2,7 +2,7 @@
  * converted for them (SET NAMES latin1, or the character set of their login).
  *
  * What a character set does not have becomes '?', as in MySQL. The bytes of _binary'…' stay as they
- * are; other texts are letters, also those that go into a BLOB.
+ * are; all other strings are converted, even those that go into a BLOB.
  *
  * Threads: the session's.
  */

@@ -1,13 +1,13 @@
-/* Compressed connections (CLIENT_COMPRESS): packets travel inside of frames, each of which is
- * zlib's or, if that would be no shorter, as it is.
+/* Compressed connections (CLIENT_COMPRESS): packets travel inside frames, each of which is
+ * compressed with zlib, or sent as it is if that would be no shorter.
  *
- * A frame is {u24 length, u8 number, u24 length before}, 0 for one that is not compressed. The
+ * A frame's header is {u24 length, u8 number, u24 uncompressed length, or 0 if not compressed}. The
  * numbers begin at 0 with each command and count both directions. The numbers of the packets inside
  * are not checked, because clients count them in different ways and MySQL and MariaDB accept all.
- * As there, the first packet of a response has the number of its frame.
+ * As in those servers, the first packet of a response has the number of its frame.
  *
- * Threads: the connection's. Bounds: a frame has at most 0xffffff bytes before and after, and
- * one that is empty, or cannot have as many bytes as it says, is refused by its head.
+ * Threads: the connection's. Bounds: a frame has at most 0xffffff bytes, compressed or not. One
+ * that is empty, or claims an impossible uncompressed length, is rejected from its header alone.
  */
 #ifndef DROVER_AGENT_MYSQL_WIRE_COMPRESS_H
 #define DROVER_AGENT_MYSQL_WIRE_COMPRESS_H

@@ -102,8 +102,8 @@ static ssize_t put(struct mysql_conn *c, const uint8_t *p, size_t n)
 	return sent;
 }
 
-/* Without this the proxy would resume the session elsewhere. It cannot be sent in the middle of a
- * result, but that ends the session anyway. */
+/* Sends RELAY_CLOSED, without which the proxy would resume the session elsewhere. It cannot be sent
+ * in the middle of a result, but an interrupted result ends the session anyway. */
 static void tell_proxy(struct mysql_conn *c)
 {
 	struct buf b;
@@ -218,7 +218,7 @@ static ssize_t take(struct mysql_conn *c, uint8_t *to, size_t size, bool *ret_mo
 	return (ssize_t)got;
 }
 
-/* From the packet behind the login on. */
+/* Turns compression on, if it was negotiated, for the packets that follow the login. */
 static void begin_compression(struct mysql_conn *c)
 {
 	if (c->compressed || !(c->capabilities & CAN_COMPRESS) || c->phase != PHASE_READY)

@@ -260,7 +260,8 @@ static void begin_session(struct mysql_conn *c, const struct relay_message *m)
 
 /* --- messages from the proxy --- */
 
-/* The record stays the present one, since it says what a further takeover must fence. */
+/* Restores the session from `items`, for a replay. The current failover record is kept, since it
+ * says what a further takeover must fence. */
 static void rewind_session(struct mysql_conn *c, struct slice items)
 {
 	struct failover_record *r = &c->proxied->failover.record, present = *r;

@@ -44,7 +44,7 @@ struct rows_column {
 
 struct wire_rows {
 	struct rows_column *columns;
-	/* What the planner told; NULL: nothing. Only until the statement has ended. */
+	/* The planner's column descriptions, or NULL. Valid only until the statement has ended. */
 	const struct plan_column *told;
 	uint32_t columns_n;
 	uint64_t left; /* rows to write */
@@ -76,9 +76,9 @@ bool rows_put_moment(struct buf *b, struct slice text, enum packet_type type);
 
 /* Finds a type for the columns that are not sure yet. */
 int rows_guess(struct wire_rows *rows, const struct sql_result *r, struct err *e);
-/* Gives the columns the types that rows->told has, and makes those sure whose values have them. */
+/* Gives the columns the planner's types (rows->told), and sets `sure` where all values fit. */
 void rows_take_told(struct wire_rows *rows);
-/* Whether a value of a later part has the type that a sure column was told, or that was guessed. */
+/* Whether a value in a later part of the result fits its column's planned or guessed type. */
 bool rows_fits_told(const struct wire_rows *r, uint32_t i, const struct value *v);
 bool rows_fits_guess(const struct wire_rows *r, uint32_t i, const struct value *v);
 /* The digits after the point that a value needs as a decimal, up to DECIMAL_SCALE_MAX. */

@@ -154,7 +154,8 @@ static void decide(struct rows_column *c, struct slice type, const struct seen_t
 	}
 }
 
-/* A string column takes any value. As text, so does a date; and a number may be of any size. */
+/* A string column takes any value. In the text format, so does a date column, and an integer may be
+ * of any size. */
 bool rows_fits_guess(const struct wire_rows *r, uint32_t i, const struct value *v)
 {
 	const struct rows_column *c = &r->columns[i];
@@ -173,7 +174,7 @@ bool rows_fits_guess(const struct wire_rows *r, uint32_t i, const struct value *
 	return fits(&seen, d, c->is_unsigned);
 }
 
-/* The declared type; a column that was told another one has none. */
+/* Reads the columns' declared types in SQLite. They are ignored where the planner gave a type. */
 static void read_declared(const struct wire_rows *rows, const struct sql_result *r,
 			  struct slice *ret_declared, struct seen_types *seen)
 {

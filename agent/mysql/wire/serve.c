@@ -173,7 +173,7 @@ static void yield(struct mysql_conn *c)
 	hand_back(c);
 }
 
-/* Without a thread, it tries again in the next round. */
+/* Hands the connection to a planner thread. If none can be started, it retries next round. */
 static void move(struct mysql_conn *c)
 {
 	atomic_store(&c->away, CONN_AWAY);
@@ -540,9 +540,9 @@ static void take_round(struct mysql_loop *l)
 	serving = NULL;
 }
 
-/* Does the work that strand_gather has noted: for a client alone all of it, else what does not wait
- * for the disk, and only consensus if the loop is busy. Returns whether it is still this thread's
- * turn. */
+/* Does the work that strand_gather has noted. For a lone client it does all of it; in a busy loop
+ * only consensus; otherwise whatever does not wait for the disk. Returns whether it is still this
+ * thread's turn. */
 static bool help(struct mysql_loop *l)
 {
 	bool alone = l->alone, busy = l->events_n > CALM_EVENTS;

@@ -52,9 +52,9 @@ struct mysql_server {
 	int unix_listener;	    /* -1: none */
 	_Atomic uint32_t latest_id; /* the session with the newest request, */
 	_Atomic uint64_t others_ms; /* and when another one had the newest */
-	/* May clients' commands be read? In a new cluster they wait until its members agree on what
-	 * they understand, at most AGREE_MS: a table that is made before has no definition of
-	 * MySQL's. */
+	/* May clients' commands be read? In a new cluster they wait, for at most AGREE_MS, until
+	 * the members agree on a feature level: a table that is created before that would get no
+	 * MySQL definition. */
 	atomic_bool ready;
 	atomic_uint proxied_n;	/* sessions of proxies */
 	_Atomic uint64_t terms; /* a sum that changes when a group has a new leader */

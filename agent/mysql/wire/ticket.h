@@ -33,8 +33,8 @@ void ticket_seal_values(const struct ticket_keys *k, struct buf *values);
 bool ticket_open_values(const struct ticket_keys *k, struct slice *values);
 uint64_t ticket_seal_position(const struct ticket_keys *k, uint8_t group, uint64_t index);
 
-/* Stands for a login. Before that it has only the greeting's salt and capabilities, so that the
- * login can be repeated at another node. */
+/* Proves a session's login to another node. Until the client has logged in, it has only the
+ * greeting's salt and capabilities, so that the login can be repeated at another node. */
 struct ticket {
 	uint64_t until_s; /* wall time */
 	uint8_t salt[PACKET_SALT_BYTES];

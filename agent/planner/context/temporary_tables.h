@@ -18,7 +18,7 @@ struct temporary_database {
 /* A table that the session has dropped, and that may still be there. */
 struct temporary_gone {
 	struct temporary_gone *next;
-	/* Once it is not there any more, it is forgotten. NULL: only when the session ends. */
+	/* The entry is freed once this database lacks the table. NULL: when the session ends. */
 	const struct temporary_database *in;
 	size_t n;
 	uint8_t name[]; /* as stored */

@@ -30,7 +30,7 @@ static bool same_parts(const struct alteration *a, const struct my_key *was,
 	return true;
 }
 
-/* Indexes of other spellings: spelling.h. */
+/* Drops and creates the columns' indexes of alternative spellings (query/spelling.h). */
 static void change_spellings(struct emit *m, const struct alteration *a, bool anew)
 {
 	const struct my_table *was = a->was, *now = &a->now;
@@ -206,7 +206,7 @@ static bool same_type(struct my_type was, struct my_type now)
 	return true;
 }
 
-/* CONVERT TO CHARACTER SET, of texts with another collation. */
+/* Does the statement have a CONVERT TO CHARACTER SET that changes the table's collation? */
 static bool converts(const struct alteration *a, const struct ast *x)
 {
 	bool asked = false;

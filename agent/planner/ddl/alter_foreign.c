@@ -16,7 +16,7 @@ static uint32_t place_of(const struct alteration *a, uint32_t old)
 	return UINT32_MAX;
 }
 
-/* Its own keys. */
+/* Rejects an incompatible type change of a column in one of the table's own foreign keys. */
 static void check_own(struct emit *m, const struct alteration *a)
 {
 	for (uint32_t i = 0; i < a->was->foreigns_n; i++) {
@@ -85,7 +85,7 @@ static void refuse_key(struct emit *m, const struct alteration *a, const struct 
 
 void alter_foreigns(struct emit *m, const struct alteration *a, bool writes)
 {
-	/* SQLite's types promise nothing, so a table that had them may change. */
+	/* A table with SQLite's rules never enforced its column types, so they may change. */
 	bool checks = !writes && a->old->ours && m->c->session->variables->foreign_key_checks;
 
 	if (checks)

@@ -65,7 +65,8 @@ static void declare_geometry(struct emit *m, struct ast *column)
 	}
 }
 
-/* The rows of these engines are not those that were inserted. Releases accepted them. */
+/* In MySQL, tables of these engines do not store the inserted rows themselves. Earlier releases
+ * accepted them, so they are an error only with mysql_compat. */
 static void check_engine(struct emit *m, struct slice name)
 {
 	if (!my_name_eq(name, slice_str("BLACKHOLE")) && !my_name_eq(name, slice_str("MRG_MyISAM")))
@@ -101,8 +102,8 @@ static void drop_empty_default(struct emit *m, struct ast *column)
 		     (int)column->text.n, (const char *)column->text.p);
 }
 
-/* Returns whether the foreign key is left out. An import names its source's rules, and has removed
- * what that server ignores. */
+/* Returns whether the foreign key is left out. It never is in an import, which sets
+ * drover_schema_rules and has already removed what its source server ignores. */
 static bool ignores_foreign_key(struct emit *m, const char *what, const char *advice)
 {
 	const struct variables *v = m->c->session->variables;

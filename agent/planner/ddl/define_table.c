@@ -187,7 +187,7 @@ static void put_row(struct emit *m, const struct my_table *t, const char *row)
 	emit_put(m, ")");
 }
 
-/* MySQL keeps the time of a row that an UPDATE leaves as it was. */
+/* In MySQL, an UPDATE that changes no value leaves the row's ON UPDATE timestamp as it was. */
 void define_if_changed(struct emit *m, const struct my_table *t)
 {
 	bool any = false;

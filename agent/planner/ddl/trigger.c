@@ -404,7 +404,7 @@ static void put_sequence(struct emit *m, const struct catalog *c)
 	emit_end_statement(m);
 }
 
-/* NEW.a and OLD.a, wherever they stand: else each change of the table would fail. */
+/* Rejects an invalid NEW.a or OLD.a now, since it would make every write to the table fail. */
 static void check_column(struct emit *m, const struct trigger *trigger, const struct my_table *t,
 			 const struct ast *column)
 {

@@ -25,7 +25,7 @@ struct body {
 	const struct my_table *t;
 	const struct trigger *trigger;
 	const bool *stored;
-	bool *given; /* what it sets itself of a new row; NULL: there is none */
+	bool *given; /* by column: this INSERT trigger sets it in NEW; NULL for other triggers */
 	struct trigger_local locals[LOCALS_MAX];
 	uint32_t locals_n;
 	unsigned kept_n;

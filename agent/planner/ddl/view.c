@@ -57,7 +57,7 @@ static void name_expressions(struct emit *m, const struct ast *query, struct my_
 	}
 }
 
-/* As the view calls them. */
+/* Applies the view's column list, if it has one, and rejects duplicate names. */
 static void name_columns(struct emit *m, const struct ast *names, struct my_column *columns,
 			 uint32_t n)
 {

@@ -202,7 +202,7 @@ static bool folds(uint16_t collation)
 	return c && c->folds;
 }
 
-/* SQLite's name for it; "": it does not ignore case. */
+/* The COLLATE clause for a case-insensitive collation; "" for any other. */
 static const char *folding(uint16_t collation)
 {
 	static const char *const names[] = {

@@ -355,7 +355,7 @@ static const struct term *literal(struct emit *m, const struct ast *x, struct ty
 	case AS_BYTES:
 		return collate_charset(collate_literal(m, x).type) ? NULL : term_blob(m, text);
 	case AS_TEXTS:
-		/* What is stored seldom ends with a space, and in comparisons none counts. */
+		/* Trailing spaces do not count here, and stored values seldom have any. */
 		while (with.type.legacy && c && c->pads && text.n && text.p[text.n - 1] == ' ')
 			text.n--;
 		return term_text(m, text);
@@ -381,7 +381,8 @@ bool compare_holds_more(struct typed t, struct typed with)
 		       : t.type.scale >= with.type.scale;
 }
 
-/* Beside a date, a TIME is one of today. But a TIME column takes the time of a literal. */
+/* A TIME that is compared with a date gets today's date. The exception is a TIME column and a
+ * literal, of which only the time is used. */
 static bool needs_date(struct typed t, struct typed with)
 {
 	return t.type.base == MY_TIME && my_type_moment(with.type) && with.type.base != MY_TIME &&

@@ -40,7 +40,7 @@ static struct typed become(struct emit *m, const struct ast *x, struct ast *writ
 	return resolve(m, written);
 }
 
-/* false: it is no expression. */
+/* Inlines the function's body. false: it cannot be written as an expression. */
 static bool as_expression(struct emit *m, const struct ast *x, const struct ast *create,
 			  const struct definition *d, struct typed *ret)
 {

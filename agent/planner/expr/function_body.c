@@ -268,7 +268,7 @@ static void assign(struct turning *a, struct assigning *all, struct slice name,
 	all->last = set;
 }
 
-/* The rest of the statements with these values. */
+/* The expression for the remaining statements, which see the values assigned in `all`. */
 static struct ast *with(struct turning *a, const struct assigning *all, const struct rest *rest)
 {
 	if (all->failed)

@@ -192,7 +192,7 @@ static struct typed common_number(struct typed a, struct typed b)
 		b.type.base = MY_MEDIUMINT;
 	if (b.type.base == MY_FLOAT && a.literal && a.type.base == MY_INT && a.type.length <= 6)
 		a.type.base = MY_MEDIUMINT;
-	/* A literal has no room for a sign. */
+	/* A literal's length does not include a sign, so add one for it. */
 	a.type.length += a.literal && my_type_whole(a.type) && !a.type.is_unsigned;
 	b.type.length += b.literal && my_type_whole(b.type) && !b.type.is_unsigned;
 	struct my_type type = my_type_common(a.type, b.type);

@@ -39,7 +39,8 @@ struct select;
 struct first first_of_select(struct select *s);
 /* Resolves an ORDER BY key: an item's name or position takes precedence over a column. */
 const struct ast *first_meant(const struct select *s, const struct ast *by);
-/* Windows see all rows, and so may the aggregates that subqueries or SQLite have. */
+/* Does x have a window function or one of SQLite's own aggregates, even in a subquery? These may
+ * need all rows. */
 bool first_sees_all(const struct ast *x);
 
 #endif

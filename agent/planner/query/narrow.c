@@ -31,7 +31,7 @@ static struct typed stored(struct emit *m, struct base c)
 	return resolve_column(m, c.table, c.column);
 }
 
-/* As its index has it. */
+/* The column in its stored form, with the collation of its index. */
 static const struct term *key_of(struct emit *m, struct base c)
 {
 	struct typed t = stored(m, c);

@@ -99,7 +99,7 @@ static bool begins_open(const struct ast *pattern)
 	       (*pattern->text.p == '%' || *pattern->text.p == '_');
 }
 
-/* LIKE's pattern and its escape, as arguments; NULL: they tell no beginning. */
+/* LIKE's pattern and its escape, as arguments; NULL: they give no prefix to search for. */
 static const struct term *pattern_of(struct emit *m, const struct range_key *k,
 				     const struct ast *like)
 {

@@ -22,7 +22,7 @@ static struct slice without_leading_space(struct slice name)
 
 static struct slice whole_name(const struct emit *m, const struct ast *x)
 {
-	/* The session's answer to a call: plan.c. */
+	/* A call that planner.c has replaced by its result keeps its text as the name. */
 	if ((x->kind == AST_INTEGER || x->kind == AST_NULL) && x->flags & AST_F_QUOTED)
 		return slice_of(m->sql.p + x->at, x->n);
 	switch (x->kind) {
@@ -102,7 +102,7 @@ static void *grown(struct select *s, const void *old, size_t size_bytes)
 	return all && s->n ? memcpy(all, old, s->n * size_bytes) : all;
 }
 
-/* Their number is not known before, since a star stands for many. */
+/* Appends an item. The arrays grow, since a star expands to an unknown number of items. */
 static bool append(struct select *s, const struct ast *x, struct slice name, struct typed t)
 {
 	if (s->n == s->room) {

@@ -25,7 +25,7 @@ const struct term *sorted_needed(struct select *s)
 	for (struct scope_table *t = s->scope.tables; t && emit_ok(m); t = t->next) {
 		struct scope_column *columns = emit_memory(m, t->columns_n * sizeof *columns);
 		for (uint32_t i = 0; i < t->columns_n && columns; i++) {
-			bool used = i == 0; /* outer_again */
+			bool used = i == 0; /* outer_again() may refer to the first column */
 			columns[i] = t->columns[i];
 			for (uint32_t k = 0; k < s->n && !used; k++)
 				used = scope_uses_name(s->items[k].x, columns[i].name);

@@ -3,8 +3,8 @@
  *
  * Stored tables may use SQLite's own collations only, so the columns of such a collation and their
  * keys are declared NOCASE, which knows the case of ASCII's letters. A sort key in a column of its
- * own would serve everything, but then every way to write a row had to know it, and SELECT * and
- * INSERT without columns, over HTTP and in sqlite3, would meet a column that nobody made. Instead:
+ * own would serve all queries, but every writer would have to fill it, and SELECT * and INSERT
+ * without a column list, over HTTP and in sqlite3, would see an unexpected column. Instead:
  *
  *   - A text of ASCII without a blank at its end is plain. Equal plain texts are equal by NOCASE,
  *     too, so the key finds them: by the searched text, folded to ASCII (my_spelling).

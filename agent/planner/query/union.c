@@ -85,7 +85,7 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 		if (my_type_text(all->columns[i].type) && (my_type_text(a) || my_type_text(b))) {
 			all->columns[i].type.collation = by.collation;
 			all->columns[i].type.legacy = by.legacy;
-			/* SQLite compares by the first part's. */
+			/* SQLite would compare by the first part's collation. */
 			converts |= by.collation != a.collation;
 		}
 		all->columns[i].flags &= part->columns[i].flags & MY_NOT_NULL;

@@ -147,7 +147,7 @@ static void loop(struct code_builder *a, const struct ast *x)
 	close_label(a, label);
 }
 
-/* A name that only steps know. */
+/* Declares a nameless variable, cursor or record, which the routine's text cannot refer to. */
 static uint32_t hidden(struct code_builder *a, enum code_what what, const struct ast *x)
 {
 	uint32_t i = a->c->names_n;

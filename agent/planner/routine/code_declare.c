@@ -34,7 +34,7 @@ void making_check_names(struct code_builder *a, const struct ast *list)
 
 /* --- declarations --- */
 
-/* `first`: the first declaration of this block. It is there from the next step on. */
+/* Declares a name, in scope from the next step on. `first`: this block's first declaration. */
 struct code_name *making_declare(struct code_builder *a, enum code_what what, struct slice name,
 				 uint32_t first)
 {

@@ -35,12 +35,12 @@ struct results {
 /* The text is copied. false: there are too many, or there is no memory. */
 bool results_keep(struct results *to, uint32_t at, const struct my_type *type, struct value v);
 
-/* The expressions of PREPARE and EXECUTE are calculated before in the same way, all at once. Their
- * values come first, and have this place. NULL: they have none yet. */
+/* The expressions of PREPARE and EXECUTE are evaluated beforehand in the same way, all at once.
+ * Their values come first, and have this constant as their `at`. NULL: they have none yet. */
 #define RESULTS_EVALUATED UINT32_MAX
 const struct returned *results_evaluated(const struct results *all);
 
-/* The place of the cluster's transactions and lock waits (show/schema_locks.c). */
+/* The `at` of the result with the cluster's transactions and lock waits (show/schema_locks.c). */
 #define RESULTS_LOCKS (UINT32_MAX - 1)
 
 /* The same for the states of events (ddl/event.h). */

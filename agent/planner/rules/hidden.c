@@ -116,7 +116,8 @@ void hidden_update(struct emit *m, struct my_table *t, uint32_t **from)
 	}
 }
 
-/* A TIMESTAMP was converted in the writer's time zone, and a quotient rounded. */
+/* Is x the key's expression? Never if it has a TIMESTAMP or a division: the stored value was
+ * converted in the writer's time zone, or rounded. */
 static bool is_same(struct emit *m, const struct scope_table *t, const struct ast *x,
 		    const struct ast *key)
 {

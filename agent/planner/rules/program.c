@@ -290,7 +290,7 @@ static void set_direct(struct rule_program *p, const struct term *list)
 	program_step(p, at);
 }
 
-/* Where only a column can stand, no variable hides it. */
+/* Marks names in places that allow only a column, so that no variable of that name hides them. */
 static void mark_columns(const struct ast *x)
 {
 	if ((x->kind == AST_ASSIGN || x->kind == AST_INSERTED || x->kind == AST_DEFAULT) &&

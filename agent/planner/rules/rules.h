@@ -79,7 +79,7 @@ struct slice rules_script_update(struct emit *m, const struct my_table *t,
 
 /* --- rules_stored.c --- */
 
-/* Writes what is stored, without the session's settings. Call rules_leave with the result. */
+/* Returns a state that writes stored SQL without the session's settings. Pass it to rules_leave. */
 struct emit rules_enter(struct emit *m, struct plan *scratch);
 void rules_leave(struct emit *m, const struct emit *inner);
 /* Writes the check if SQLite's own functions can evaluate it. */

@@ -15,7 +15,7 @@ bool mysql_database_is_dumped(const struct emit *m)
 	const struct variables *v = m->c->session->variables;
 	struct value timeout;
 
-	/* It begins its session with these settings. */
+	/* mysqldump begins its session with these settings. */
 	return variables_is_set(v, "information_schema_stats_expiry") &&
 	       variables_get(v, slice_str("net_read_timeout"), &timeout) &&
 	       (timeout.i == 86400 || !v->modes) && mysql_database_is(m, slice_str("mysql"));

@@ -3,7 +3,7 @@
 #include "agent/planner/ddl/definer.h"
 #include "agent/planner/show/schema.h"
 
-/* Its CREATE, whose places are in *ret_sql; NULL: it does not parse, since this node is older. */
+/* Parses the routine's CREATE; offsets refer to *ret_sql. NULL: this node is too old for it. */
 static const struct ast *read(struct emit *m, const struct definition *d, struct slice *ret_sql)
 {
 	unsigned modes = m->modes;

@@ -226,7 +226,7 @@ static void show_tables(struct emit *m, const struct ast *x)
 	if (like)
 		buf_printf(&columns, " (%.*s)", (int)like->first->text.n,
 			   (const char *)like->first->text.p);
-	for (size_t i = 0; i < columns.len; i++) { /* they divide the columns */
+	for (size_t i = 0; i < columns.len; i++) { /* = and | are separators in l.columns */
 		if (columns.data[i] == '=' || columns.data[i] == '|')
 			columns.data[i] = '_';
 	}

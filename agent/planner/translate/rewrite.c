@@ -210,7 +210,7 @@ static void drop_index(struct rewrite *r)
 	r->is_mysql = true;
 }
 
-/* REINDEX of a key: all of its table's. */
+/* REINDEX of a key becomes REINDEX of its whole table. */
 static void reindex(struct rewrite *r)
 {
 	char name[256];

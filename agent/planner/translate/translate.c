@@ -226,7 +226,7 @@ static void put_cast(struct translation *t)
 	put(t, t->tok.text);
 }
 
-/* A call that SQLite cannot have under this name; false: it is none. */
+/* Translates a call that SQLite lacks under this name, or treats differently. false: any other. */
 static bool put_call(struct translation *t)
 {
 	static const char *const names[][2] = {

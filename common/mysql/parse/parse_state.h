@@ -71,7 +71,7 @@ struct ast *parse_names(struct parser *p); /* (a, b) */
 
 /* --- parse_expression.c --- */
 struct ast *parse_expression(struct parser *p);
-/* The one that begins with this column, which was taken already. */
+/* Parses an expression that begins with this column, which was taken already. */
 struct ast *parse_expression_from(struct parser *p, struct ast *column);
 struct ast *parse_operand(struct parser *p);	 /* without operators, but with a sign */
 struct ast *parse_calculation(struct parser *p); /* without comparisons: IN may follow */

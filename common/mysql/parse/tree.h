@@ -144,7 +144,7 @@
 	 * values of ENUM, SET; [OPTION CHARSET, COLLATE]; +UNSIGNED, ZEROFILL, BINARY, NATIONAL     \
 	 */                                                                                          \
 	X(TYPE)                                                                                      \
-	/* One word of a column's, key's, table's …: its first one; NOT NULL is NULL +NOT, ON      \
+	/* Of a column, key, table … word: the option's first word; NOT NULL is NULL +NOT, ON      \
 	 * UPDATE is UPDATE, DEFAULT CHARACTER SET is CHARSET. [x, NAME or NAMES] */                 \
 	X(OPTION)                                                                                    \
 	X(GENERATED) /* word: STORED, VIRTUAL; x */                                                  \

@@ -64,7 +64,7 @@ struct catalog {
 	bool tells_cascades;
 	unsigned user_shards; /* how many the database has; its owner sets this */
 	bool partial;	      /* an agent before 0.3.0 truncated the result */
-	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
+	/* The planning session's temporary tables (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
 	struct catalog *original;  /* of a copy; else NULL */
 	struct catalog *next_copy; /* for the owner of a copy */

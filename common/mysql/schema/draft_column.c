@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* The collation of texts; COLLATE stands behind the type, where the type's reader does not look. */
+/* Reads the type and its collation: COLLATE is a column option, which my_type_read() cannot see. */
 static void read_type(struct table_draft *d, const struct ast *def, struct my_column *c)
 {
 	const struct ast *type = ast_find(def, AST_TYPE), *o;

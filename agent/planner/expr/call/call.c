@@ -18,7 +18,7 @@ enum arguments {
 	AS_TEXT, /* numbers get the text that MySQL shows */
 	AS_NUMBER,
 	AS_BITS,
-	AS_JSON, /* … and stay numbers, and true and false are kept */
+	AS_JSON, /* numbers stay numbers, and conditions become JSON's true and false */
 };
 
 struct call_mapping {

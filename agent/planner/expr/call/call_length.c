@@ -5,7 +5,7 @@
 
 #define LITERAL 4 /* its COERCIBILITY() */
 
-/* The count that is that argument, from 0. */
+/* The value of the argument at `place` (from 0) if it is a small integer; else PLAN_LENGTH_MAX. */
 static uint64_t count_at(const struct ast *call, unsigned place)
 {
 	const struct ast *n = call->first;

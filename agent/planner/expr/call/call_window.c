@@ -132,7 +132,7 @@ static bool calculates(const struct ast *frame)
 	return false;
 }
 
-/* Dates and times are an INTERVAL apart, numbers a number. */
+/* A RANGE offset must be an INTERVAL for a date or time key, and a number for a numeric one. */
 static void check_distances(struct emit *m, const struct ast *frame, struct my_type key)
 {
 	for (const struct ast *x = frame->first; x; x = x->next) {
@@ -176,7 +176,7 @@ static const struct term *number_key(struct emit *m, const struct ast *x, const 
 	return typed_is_long(t) ? TERM(m, "my_double(%)", t) : t.term;
 }
 
-/* A window up to its order. */
+/* The part of a window definition before ORDER BY: its base window and PARTITION BY. */
 static const struct term *partition_of(struct emit *m, const struct ast *window)
 {
 	const struct ast *base = ast_find(window, AST_BASE), *by = ast_find(window, AST_PARTITION);
