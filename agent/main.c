@@ -242,7 +242,7 @@ static void reload(struct node *node, const char *path)
 	node_reload(node);
 }
 
-/* The advice for many failures is to empty the data directory. */
+/* Many errors advise emptying the data directory, so warn if it holds queued offline writes. */
 static void log_failed_start(const struct agent_conf *conf, const struct err *e)
 {
 	char dir[CONF_PATH_MAX + 16];
@@ -294,7 +294,7 @@ static int serve(struct agent_conf *conf, char **argv)
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
 	signal(SIGXFSZ, SIG_IGN);
 	crash_report_from_now();
-	/* As a container's first process it inherits what others leave behind. */
+	/* A container's first process inherits orphaned processes; have the kernel reap them. */
 	if (getpid() == 1)
 		signal(SIGCHLD, SIG_IGN);
 	pauses_begin();
@@ -452,7 +452,7 @@ static int parse(int argc, char **argv, struct agent_arguments *a)
 			a->health = true;
 			break;
 		case OPT_FOREGROUND:
-			break; /* it always is; accepted for clarity in scripts */
+			break; /* droverd never detaches; accepted for clarity in scripts */
 		case 'h':
 			fputs(help, stdout);
 			return 0;

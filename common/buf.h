@@ -93,7 +93,7 @@ uint8_t *buf_reserve(struct buf *b, size_t n);
 void buf_append(struct buf *b, const void *p, size_t n);
 void buf_put_text(struct buf *b, const char *text);
 void buf_put_number(struct buf *b, uint64_t number); /* in decimal */
-/* Costs some hundred instructions; for what is made for each request, there are those above. */
+/* Costs a few hundred instructions, so prefer the functions above in per-request code. */
 void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap);
 /* Appends two hexadecimal digits for each byte. */

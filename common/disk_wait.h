@@ -19,8 +19,8 @@
 #define DISK_WAIT_THREADS_MAX 512
 #define DISK_WAIT_BYTES_S (10u << 20) /* a working disk is faster, even under load */
 
-/* `bytes`: how much the operation reads, writes or syncs. Within another pair, a pair does nothing.
- * Both keep errno. */
+/* `bytes`: how much the operation reads, writes or syncs. Nested begin/end pairs do nothing. Both
+ * functions preserve errno. */
 void disk_wait_begin(uint64_t bytes);
 void disk_wait_end(void);
 

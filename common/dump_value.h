@@ -1,4 +1,4 @@
-/* What a value in a MySQL dump was in a SQLite table.
+/* Restores a SQLite value, with its storage class, from its string in a MySQL dump.
  *
  * SQLite can hold numbers, text and blobs in one column. A dump writes all values of such a column
  * as strings, and blobs look like text even in a column of their own. So the dump records which

@@ -58,7 +58,7 @@ uint32_t json_field_count32(const json_t *object, const char *key)
 	return number < UINT32_MAX ? (uint32_t)number : UINT32_MAX;
 }
 
-/* Bytes of a text that is UTF-8. */
+/* Appends `s`, which must be valid UTF-8, as a JSON string. */
 static void put_string(struct buf *b, struct slice s)
 {
 	size_t from = 0;

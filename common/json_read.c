@@ -97,7 +97,7 @@ static bool read_escape(struct json_reader *r)
 	return true;
 }
 
-/* The bytes up to a quote, an escape or what may not be in a text. */
+/* Advances to the next quote, backslash, control character or invalid UTF-8. */
 static void read_plain(struct json_reader *r)
 {
 	const uint8_t *p = r->json.p;

@@ -22,7 +22,7 @@
 #define JSON_READ_DEPTH 8 /* objects and arrays in one another */
 
 enum json_read {
-	JSON_READ_BAD, /* `why` tells, `at` is the place */
+	JSON_READ_BAD, /* invalid input: `why` has the reason, `at` the offset */
 	JSON_READ_END, /* of the innermost object or array, or of the input */
 	JSON_READ_OBJECT,
 	JSON_READ_ARRAY,

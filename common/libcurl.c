@@ -103,7 +103,7 @@ void libcurl_trust_done(struct libcurl_trust *t)
 
 void libcurl_configure(void *easy, const struct libcurl_trust *t)
 {
-	/* scripts/dist leaves out the libraries of whatever these three rule out. */
+	/* scripts/dist omits the libraries for the features that these three options disable. */
 	curl.easy_setopt(easy, OPT_PROTOCOLS, (long)(PROTOCOL_HTTP | PROTOCOL_HTTPS));
 	curl.easy_setopt(easy, OPT_HTTP_VERSION, (long)CURL_HTTP_1_1);
 	curl.easy_setopt(easy, OPT_SOCKS5_AUTH, (long)CURL_AUTH_BASIC);

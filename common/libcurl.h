@@ -91,7 +91,7 @@ struct libcurl_trust {
 	int fd;
 	char path[64]; /* empty: libcurl's default */
 };
-/* Those in `pem`; the system's if that is NULL or empty, or in addition. */
+/* Trusts the authorities in `pem`, and the system's if `with_system` or `pem` is NULL or empty. */
 int libcurl_trust_init(struct libcurl_trust *t, const char *pem, bool with_system, struct err *e);
 void libcurl_trust_done(struct libcurl_trust *t);
 /* Sets what all of the agent's requests share: only HTTP and HTTPS, no signals, and the trust. */

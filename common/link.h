@@ -105,11 +105,12 @@ struct hub_options {
 	uint32_t frame_bytes_max; /* for incoming ones; 0: LINK_FRAME_BYTES_MAX */
 	uint32_t links_max;	  /* maximum number of accepted links; more are refused; 0: 1024 */
 	uint32_t readers;	  /* the hub's own threads that wait for input; 0: 2; at most 64 */
-	/* Called by a thread that has read from a link, before the callbacks for the frames in it,
-	 * and after them, when what they sent has been written or another thread is writing it. By
-	 * then another thread may be reading the same link, and even `closed` may have been called.
-	 * `may_stay`: the thread may go on with other work, even if that waits for the disk,
-	 * because others wait for input; never over TLS. hub_free waits for it. Both or none. */
+	/* A thread that has read from a link calls input_begins before the callbacks for the
+	 * frames. It calls input_ended after them, once what they sent has been written or another
+	 * thread is writing it. By then another thread may be reading the same link, and even
+	 * `closed` may have been called. `may_stay`: other threads are waiting for input, so this
+	 * one may do other work, even disk I/O; never set over TLS. hub_free waits for input_ended
+	 * to return. Set both or neither. */
 	void (*input_begins)(void);
 	void (*input_ended)(bool may_stay);
 };

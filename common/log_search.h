@@ -29,7 +29,7 @@ json_t *log_search_stream(const json_t *query, int take_fd);
 json_t *log_search_text(const json_t *query, struct slice text);
 
 /* Searches the records in a node's directory (common/log.h) instead of its log. Returns an object
- * with the record of each matching line under that line; it is empty if there is no such file. */
+ * that maps each matching log line to its record; it is empty if there is no such file. */
 json_t *log_search_records(const json_t *query, const char *dir);
 /* Adds a record line to such an object, unless it is damaged. */
 void log_search_add_record(json_t *records, struct slice record_line);

@@ -79,7 +79,7 @@
 	X(TIME_LIMIT, 0, "", NULL) /* id: the limit in ms */ \
 	X(REDEFINED, 1412, "HY000", "Table definition has changed, please retry transaction") \
 	X(SCHEMA_CHANGE_RUNNING, 0, "", NULL) /* it continues while the client repeats the request */ \
-	X(FILE_SYSTEM, 0, "", NULL) /* the namespace is one */ \
+	X(FILE_SYSTEM, 0, "", NULL) /* the namespace is a file system */ \
 	X(PRECONDITION, 0, "", NULL) /* the statement has called precondition_failed() */ \
 	X(USER_SHARD, 0, "", NULL) /* object: the shard in which the transaction has to begin */ \
 	X(ACCESS, 3989, "HY000", NULL) /* the namespace is READ_ONLY or LOADING */ \

@@ -1,9 +1,9 @@
 /* Requests and answers over links, matched by id; many can be pending at once.
  *
- * Server: the handler is called for each request on an NNG thread. It only enqueues the request,
- * and some thread answers later with rpc_reply. A request whose deadline has passed before a worker
- * gets to it need not be executed: see rpc_call_left_ms. If the link has closed, the reply is
- * dropped.
+ * Server: the handler is called for each request on a hub or NNG thread. It only enqueues the
+ * request, and some thread answers later with rpc_reply. A request whose deadline has passed before
+ * a worker gets to it need not be executed: see rpc_call_left_ms. If the link has closed, the reply
+ * is dropped.
  *
  * Client: rpc_conn keeps one connection to one address and dials again with back-off after it was
  * lost. Requests that were sent then fail with ERR_CLOSED (the outcome is unknown to the caller),
@@ -94,7 +94,7 @@ void rpc_server_abandon(struct rpc_server *s, unsigned method, uint32_t age_ms);
 uint16_t rpc_server_port(const struct rpc_server *s);
 
 unsigned rpc_call_method(const struct rpc_call *c);
-/* Valid until rpc_reply. A large one is where it was received; nothing has copied it. */
+/* Valid until rpc_reply. A large body stays in its receive buffer and is not copied. */
 struct slice rpc_call_body(const struct rpc_call *c);
 const struct link_identity *rpc_call_peer(const struct rpc_call *c);
 int64_t rpc_call_left_ms(const struct rpc_call *c); /* <= 0: the deadline has passed */

@@ -67,7 +67,7 @@ bool token_seek_text(struct slice sql, size_t *at, struct slice text);
 /* After an opening parenthesis: moves *at past the closing one, and returns the text up to there.
  */
 struct slice token_take_group(struct slice sql, size_t *at);
-/* The same up to the comma or parenthesis that ends an item of a list, without that. */
+/* The same for a list item: the text excludes the comma or parenthesis that ends the item. */
 struct slice token_take_item(struct slice sql, size_t *at);
 /* Moves *at past (…), (…) as after VALUES, and returns their number. */
 uint32_t token_take_rows(struct slice sql, size_t *at);

@@ -7,7 +7,7 @@
 #include <signal.h>
 
 #define GATHERED_MAX 16
-#define ROUNDS_OF_GUESTS 4 /* by a helping thread; then the strand's own takes over */
+#define ROUNDS_OF_GUESTS 4 /* runs by a helping thread, before the strand's thread takes over */
 #define VISITS_MAX 32	   /* in one strand_help */
 
 /* The strands that the calling thread has called since strand_gather. */

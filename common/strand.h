@@ -11,7 +11,7 @@
  * A strand is quick if its `run` never waits for a disk or a database. Quick ones come first, and
  * the threads of the others run them too when their own work has called them. A `run` that is about
  * to take longer says so with strand_pass_on, so that what it has called need not wait for its end.
- * Only for a strand that syncs, and was done soon the last time, are the others put off.
+ * The exception is a strand that syncs: if its last run was fast, the others wait until it is done.
  *
  * Nobody ever waits for a strand, and a strand never runs inside another's `run`.
  *

@@ -20,7 +20,7 @@
 
 /* --- responding --- */
 
-/* A replica whose messages are lost may still connect again and again. */
+/* A connection alone proves nothing: a replica whose messages are lost keeps reconnecting. */
 static bool has_subscribed(const struct stream_replica *r)
 {
 	for (uint32_t g = 0; g < r->groups_n; g++) {
@@ -203,7 +203,7 @@ static bool is_restarting(struct alerts *a, const struct surveyed *m, uint64_t a
 	return false;
 }
 
-/* Returns 0 if this node is not among them. The caller frees *ret_rows. */
+/* Returns the number of members; 0 if this node is not one. The caller frees *ret_rows. */
 static size_t current_members(struct service *svc, struct member_row **ret_rows)
 {
 	size_t all_n, n = 0;

@@ -43,7 +43,9 @@ int shipper_open_repository(struct repository **ret_repository, struct service *
 	return rc;
 }
 
-/* A clone of this cluster's disks, or another recovery of it, has the same origin. */
+/* Continues the loaded inventory. Refuses one written by a clone of this cluster's disks or by
+ * another recovery of it: those have the same origin, so opening the repository does not detect
+ * them. */
 static int take_over(struct shipper *s, struct err *e)
 {
 	struct incarnation own = identity_get(s->service->executors->identity);
@@ -181,7 +183,7 @@ static void probe_base(struct shipper *s)
 	s->lost_epoch = base->epoch;
 }
 
-/* Only for an inventory that is stored. */
+/* Adds the inventory's fields to the report. The inventory must be stored already. */
 static void report_inventory(struct inventory *v, json_t *o)
 {
 	const struct inventory_base *base = inventory_newest(v);

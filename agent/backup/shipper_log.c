@@ -202,7 +202,7 @@ static struct inventory_volume *dropped_volume(struct shipper *s)
 	return NULL;
 }
 
-/* Group 0 comes last, so that it has the namespace of every entry. */
+/* Confirms group 0 last, so that it lists every namespace that the other groups' entries use. */
 static int confirm_all(struct shipper *s, uint64_t *ret_indexes, struct err *e)
 {
 	int rc = 0;

@@ -95,15 +95,15 @@ int shipper_log_round(struct shipper *s, struct err *e);
 bool shipper_task_has_news(struct shipper *s);
 /* Before the log is shipped: enters the task's results in the inventory. */
 void shipper_task_collect(struct shipper *s);
-/* Before the inventory is stored: enters what the next task relies on. */
+/* Before the inventory is stored: expires old base copies, and begins an epoch if one is due. */
 void shipper_task_plan(struct shipper *s);
-/* After it is stored. */
+/* After the inventory is stored: starts the planned base copy or pruning, if any. */
 int shipper_task_start(struct shipper *s, struct err *e);
 /* Stops the task, waits for it and discards its results. */
 void shipper_task_cancel(struct shipper *s);
 /* The same because of a gap, which counts as a failure of a base copy. */
 void shipper_task_abandon(struct shipper *s);
-/* Sets the time of the next attempt, and from the second failure on the error "cannot `what`". */
+/* A failure sets the retry time, and a repeated one also f->error. A success clears *f. */
 void shipper_note_outcome(struct shipper_failure *f, const struct err *outcome, const char *what);
 
 /* shipper_verify.c */

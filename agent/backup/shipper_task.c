@@ -14,7 +14,7 @@
 #define CLOCK_SKEW_US 60000000
 #define BACKOFF_FIRST_MS 1000
 #define BACKOFF_MAX_MS 1800000
-/* More log than this, and than twice the data, would make a restore slow. */
+/* A base copy is due if the log exceeds both this and twice the data, to keep restores fast. */
 #define LOG_BYTES_MIN (1ull << 30)
 
 static bool is_running(const struct shipper *s)

@@ -8,7 +8,7 @@
 
 #define DIGESTS_WAIT_US 600000000
 #define SPARE_BYTES (256u << 20)
-#define REST_TIMES 10 /* after a run without an outcome, in multiples of its duration */
+#define REST_TIMES 10 /* after a run without an outcome, wait this multiple of its duration */
 
 static uint64_t every_ms(const struct shipper *s)
 {

@@ -235,7 +235,7 @@ bool decide_crowded(const struct fs_chunk *c, struct decide_nodes nodes)
 	return shared && unused;
 }
 
-/* The fullest node with a good copy; shared: only of those whose zone has another. */
+/* The fullest node with a good copy. With `shared`, its zone must also hold another copy. */
 static const struct decide_node *fullest(const struct fs_chunk *c, struct decide_nodes nodes,
 					 const struct decide_loads *l, bool shared)
 {

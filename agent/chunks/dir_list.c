@@ -119,7 +119,7 @@ int chunk_dir_has(struct chunk_dir *f, const struct chunk_id *id, bool *ret_has,
 	return 0;
 }
 
-/* -1: there is no mark. */
+/* Finds the scrub's last part, from the name of the file checked-<xx>; -1: there is none. */
 static int find_mark(struct chunk_dir *f, int *ret_part, struct err *e)
 {
 	struct chunk_names all;

@@ -133,7 +133,7 @@ static int copy_some(struct heal *h, struct chunk_asker *a, const struct fs_info
 		return err_set(e, ERR_NOMEM, "no memory to copy chunks");
 	plan(h, info, nodes, bytes_per_s, batch);
 	int rc = copy_do(h->namespace, batch, a, bytes_per_s, &done, e);
-	/* Some may need more than one copy. */
+	/* Scan again after any batch, since a chunk may lack more than one copy. */
 	h->again |= batch->n > 0;
 	h->did_some |= done > 0;
 	h->failed = done < batch->n;

@@ -83,7 +83,7 @@ static void serve(struct reclaim *r, struct tidy *t)
 struct policy {
 	bool owned, keeps_trash, unlimited;
 	uint64_t allowed_bytes;
-	uint64_t gone; /* known only for those without a trash period */
+	uint64_t gone; /* chunks awaiting deletion; known only for owners without a trash period */
 };
 
 static struct policy policy_of(const struct chunk_owners *owners, uint64_t volume)
@@ -103,7 +103,7 @@ static struct policy policy_of(const struct chunk_owners *owners, uint64_t volum
 	return p;
 }
 
-/* Writes in progress, and what a fast writer overwrites between two looks, need some slack. */
+/* The limit has slack for writes in progress, and for chunks overwritten between two checks. */
 static void set_limit(struct chunk_dir *f, uint64_t volume, struct policy p)
 {
 	struct chunk_space space;

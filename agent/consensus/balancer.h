@@ -18,8 +18,8 @@
  * administrator follows only pins for balance_hold_s, until it restarts, or until the preferences
  * change. Nothing is moved below FEATURE_PLACEMENT.
  *
- * An election looks only at the logs, so its winner may have much left to apply. Unless it is held,
- * such a leader gives the group to any willing voter, without the other conditions.
+ * An election looks only at the logs, so its winner may have much left to apply. Such a leader
+ * gives the group to any willing voter, without the other conditions, unless balancer_hold applies.
  *
  * Threads: the loop's, except for balancer_report.
  */

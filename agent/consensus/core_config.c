@@ -121,7 +121,7 @@ int config_start(struct config_start *ret_start, struct slice record,
 	after = first + 1;
 	if (s.base.index > snapshot_index) {
 		/* There were so many changes that the earlier configurations were forgotten. This
-		 * one is committed, as all but the newest are (raft/config.h), so it can serve as
+		 * one is committed, as all but the newest are (raft_config.h), so it can serve as
 		 * the one at the log's start. */
 		s.base.index = snapshot_index;
 		after = first;

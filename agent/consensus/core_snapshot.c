@@ -22,7 +22,7 @@ int core_compact(struct core *c, struct core_now t, uint32_t group, uint64_t ind
 	ev.term = wal_term(c->o.wal, group, index);
 	if (ev.term == 0 || index > g->synced)
 		return 0;
-	/* The store has applied what it holds durably; the core is not told of each entry. */
+	/* Raft is not told of each applied entry, so first report that `index` is applied. */
 	int rc = core_applied(c, t, group, index, e);
 	if (rc == 0)
 		rc = core_step(c, group, ev, NULL, 0, NULL, e);

@@ -30,7 +30,7 @@
 enum fitness {
 	FITNESS_FIT = 0,
 	FITNESS_SLOW = 10,
-	/* In group 0: damage in another group keeps it from making base copies. */
+	/* Only for group 0: damage in another group keeps the node from making base copies. */
 	FITNESS_NO_COPIES = 15,
 	FITNESS_DAMAGED = 20,  /* it has a damaged copy of one of the group's databases */
 	FITNESS_UNUSABLE = 30, /* it has a copy that it cannot use at all */

@@ -2,7 +2,7 @@
 
 #include "common/mark.h"
 
-#define QUICK_US 5000 /* notices that follow each other faster are held back */
+#define QUICK_US 5000 /* a notice is held back if the previous one came within this time */
 
 /* Finds or assigns the follower's slot. NULL: all are in use. */
 static struct notice *place_of(struct notices *n, uint32_t group, raft_id to)

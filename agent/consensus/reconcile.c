@@ -424,8 +424,8 @@ static bool is_current(const struct reconcile *r)
 	return v.leader != 0 && r->o->ports.applied(r->o->ports.ctx, META_GROUP) >= v.commit;
 }
 
-/* Removal is final, so an old list is sufficient. Group 0 may have removed this node before it
- * received that entry, and then sends it nothing more; it learns of it from another node
+/* Removal is final, so an old member list is sufficient. Group 0 may stop replicating to this node
+ * before the entry that removes it has arrived; the node then gets the list from another node
  * (rejoin_learn). */
 static bool was_removed(const struct reconcile *r)
 {

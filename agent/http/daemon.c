@@ -119,8 +119,8 @@ static void stamp(const struct http_server *s, struct timespec *ret_stamps)
 	}
 }
 
-/* Depending on why MHD fails to start, it closes the socket that it was given, and another thread
- * may have reused the number by now. */
+/* Closes `duplicate` only if it still refers to the listener. MHD closes it after some failures to
+ * start, and another thread may have reused the number by now. */
 static void close_if_left(int duplicate, int listener)
 {
 	struct stat a, b;

@@ -242,7 +242,7 @@ static bool look_at_input(struct direct *d)
 			d->head_us = clock_mono_us();
 		return true;
 	}
-	/* Discards it: the bytes have been copied already. */
+	/* Remove the request from the socket: MSG_PEEK has copied its bytes already. */
 	if (recv(fd, input, all, MSG_TRUNC | MSG_DONTWAIT) != (ssize_t)all) {
 		end(d);
 		return false;

@@ -224,7 +224,7 @@ static const char *argument(const struct exchange *x, const char *name)
 	return MHD_lookup_connection_value(x->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
-/* Parses an event id (see above). */
+/* Parses an event id (see feed.h). */
 static bool take_point(const char *text, bool is_id, struct http_feed *f)
 {
 	bool zero = text[0] == '0' && text[1] != 0;

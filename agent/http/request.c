@@ -208,7 +208,7 @@ static int take_namespace(struct http_request *r, const struct json_reader *json
 	return 0;
 }
 
-/* Other keys mean nothing. */
+/* Reads the members of the body's object, and ignores unknown ones. */
 static int take_keys(struct http_request *r, struct json_reader *json, struct slice *ret_sql,
 		     struct err *e)
 {

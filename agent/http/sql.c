@@ -36,7 +36,7 @@ struct http_sql {
 	uint64_t asked_us;
 	const char *key; /* Idempotency-Key */
 	bool asks;	 /* asks only how the key's request ended */
-	unsigned shard;	 /* the user shard that it asks now, from the last down; 0: the namespace */
+	unsigned shard;	 /* user shard being asked, in descending order; 0: the namespace itself */
 	unsigned shards_n;
 	bool forgotten; /* a user shard may have forgotten the key */
 	struct local_request local;

@@ -49,7 +49,7 @@ static bool is_zero(const uint8_t *p, size_t n)
 	return p[0] == 0 && memcmp(p, p + 1, n - 1) == 0;
 }
 
-/* A segment is filled with zeros in advance. */
+/* Finds the written pages by binary search: the rest of a segment is filled with zeros. */
 static struct pages pages_of_segment(struct damage_work *w, int fd, uint64_t size)
 {
 	uint64_t written = 0, end = size / LOG_PAGE_BYTES;
@@ -109,7 +109,7 @@ static bool change_page(struct damage_work *w, int fd, enum fault_kind kind, str
 	if (!read_at(fd, w->page, n, hit->page_offset) || is_zero(w->page, n))
 		return false;
 	if (kind == FAULT_FLIP_BYTE) {
-		/* Not a zero, which is most likely unused space. */
+		/* Choose a nonzero byte, since zeros are most likely unused space. */
 		for (from = prng_below(prng, p->bytes); w->page[from] == 0;)
 			from = (from + 1) % n;
 		n = 1;

@@ -54,7 +54,7 @@ void faults_free(struct faults *f)
 	free(f);
 }
 
-/* --- lock held in all functions up to the next line --- */
+/* --- the caller holds the lock for the functions in this section --- */
 
 static const struct fault_peer *find_peer(const struct faults *f, uint32_t id)
 {
@@ -441,7 +441,7 @@ void faults_tick(struct faults *f, uint64_t now_ms)
 	pthread_mutex_unlock(&f->lock);
 }
 
-/* The row of a cut that differs only in direction. */
+/* If `r` is a cut, finds the listed state of the same cut in the other direction; or NULL. */
 static struct fault_state *other_way(struct fault_state *states, size_t n,
 				     const struct peer_fault_rule *r, uint64_t left_ms)
 {

@@ -63,8 +63,8 @@ void faults_guard(struct faults *f, struct hub *h);
 /* Counts a delayed message that was dropped because there were too many. */
 void faults_overflowed(struct faults *f, uint32_t peer);
 
-/* Whether a fault of the node itself, of this kind, applies now; counts it. One with a count
- * applies only that often. ret_amount or NULL. */
+/* Whether a fault of the node itself, of this kind, applies now; if so, counts the hit. A fault
+ * whose amount is a count applies only that many times. ret_amount may be NULL. */
 bool faults_strikes(struct faults *f, enum fault_kind kind, uint64_t now_ms, int64_t *ret_amount);
 
 /* Whether there is such a fault now, without counting it. */

@@ -68,7 +68,7 @@ void analyze_step(struct analyze *a, struct service *svc)
 	if (!svc->conf->statistics || atomic_load(&a->asking) ||
 	    !local_feature_on(svc, FEATURE_STATISTICS))
 		return;
-	/* The group of the last turn comes twice: with its later namespaces, then with all. */
+	/* Visit a->group twice: first its namespaces after a->namespace, finally all of them. */
 	for (uint32_t i = 0; i <= svc->groups_n; i++) {
 		struct store *store = executor_store(svc->executors->of[a->group]);
 		while (a->group != META_GROUP && leads(svc, a->group) &&

@@ -127,8 +127,8 @@ void background_checkpoint(struct background *b)
 	atomic_store(&b->wanted, true);
 }
 
-/* While disk space is scarce. A reader that holds a WAL makes a checkpoint delay the clients, so
- * the pause grows with the time that it takes. Returns when to call it again. */
+/* Checkpoints and compacts while disk space is scarce. A checkpoint that waits for a reader delays
+ * clients, so a slow run is followed by a longer pause. Returns the time of the next run. */
 static uint64_t return_space(struct background *b)
 {
 	uint64_t began_us = clock_mono_us();

@@ -195,7 +195,7 @@ static void publish(struct disk_watcher *w, const struct disk_limits *l, int64_t
 	b->usable_bytes = usable_of(b, left);
 	b->scarce_bytes = l->scarce_bytes;
 	b->scarce = w->tight || b->usable_bytes < l->scarce_bytes;
-	/* A copy must not make the node tight. */
+	/* A copy of a database must leave enough space that the node does not become tight. */
 	b->spare_bytes = b->stop_bytes + b->log_bytes + (w->tight ? 0 : l->tight_bytes);
 	b->exhausted = w->tight && b->usable_bytes < l->tight_bytes;
 	b->stopped = w->low;

@@ -38,7 +38,7 @@ struct service;
 /* Call it at the start, when this process has locked the data directory, before anything is
  * written. */
 void disk_watch_begin(const struct agent_conf *conf);
-/* Has measured once when it returns. */
+/* Measures the free space once, then starts the thread. */
 int disk_watch_run(struct service *svc, struct err *e);
 
 #endif

@@ -63,7 +63,7 @@ static uint64_t beat(struct live_stats *p)
 
 	end_interval(p);
 	neighbours_ask(n->service.neighbours);
-	/* A beat that comes a little early must not wait for the next one. */
+	/* Allow half an interval of slack, or an early wake-up would delay this by a whole one. */
 	if (now_us + WATCHED_US / 2 >= p->look_us) {
 		p->look_us = now_us + LOOK_US;
 		peers_ping(n->service.peers);

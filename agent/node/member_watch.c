@@ -143,7 +143,7 @@ static struct watched_member *find(struct member_watch *w, uint32_t id)
 	return NULL;
 }
 
-/* A replica watches only those that have followed it, since it is often offline itself. */
+/* A replica is often offline itself, so it watches only the nodes that have replicated from it. */
 static bool is_to_watch(const struct watch_round *r, const struct member_row *row)
 {
 	const struct service *svc = r->service;

@@ -29,7 +29,7 @@ struct registration {
 	atomic_bool answered;
 	uint64_t saved; /* member_list_version that the file contains */
 	bool said;
-	struct incarnation renewed; /* that a recovery starts; none until it is drawn */
+	struct incarnation renewed; /* the new one after a recovery; id 0: not generated yet */
 };
 
 int registration_new(struct registration **ret_registration, struct node *node, struct err *e)
@@ -137,7 +137,7 @@ static void ask_leader(struct registration *h, uint32_t id, const struct member_
 	buf_done(&b);
 }
 
-/* true: the connection is now in use for this. */
+/* Asks for a new certificate if one is needed. true: that request now occupies the connection. */
 static bool renew_certificate(struct registration *h, uint64_t now_ms)
 {
 	struct buf b;

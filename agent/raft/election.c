@@ -149,7 +149,7 @@ void raft_election_tick(struct raft *r, const struct raft_event *ev, struct raft
 	if (!may_campaign(r)) {
 		leader_lost(r, up);
 	} else if (promised(r, ev)) {
-		/* The voters' promises end together, but their campaigns should not begin so. */
+		/* All voters' promises expire together, so stagger their campaigns randomly. */
 		MARK(campaign_waits_for_a_lease);
 		r->election_ms =
 			raft_lease_promised_ms(r) + ev->random % (r->options.election_min_ms / 2);

@@ -118,8 +118,8 @@ static uint64_t first_difference(const struct raft *r, const struct raft_message
 		}
 		if (!raft_runs_term(&r->log, first, &term) || term != m->runs[i].term)
 			return first;
-		/* Terms never fall within a log, so from the first entry on all match up to
-		 * here. */
+		/* Entry `first` has the run's term, and terms never fall within a log, so all
+		 * entries from `first` to `same` match. */
 		same = raft_runs_floor(&r->log, run_last, term);
 		if (same < run_last)
 			return same + 1;

@@ -99,7 +99,7 @@ struct raft_following {
 	uint64_t acked;	   /* the highest match reported to it */
 	uint64_t round;	   /* the newest round seen */
 	uint64_t heard_ms;
-	bool link_down; /* the caller has reported the link to it as broken since then */
+	bool link_down; /* the link to the leader was reported broken after heard_ms */
 	/* An answer that is sent when the term is durable. */
 	enum raft_owed owed;
 	uint64_t refused_prev;

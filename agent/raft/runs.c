@@ -66,7 +66,7 @@ bool raft_runs_restore(struct raft_log *log, const struct raft_restore *from)
 			return false;
 		push(log, run->first, run->term);
 	}
-	/* If the log still has the snapshot's last entry, it is the same in both. */
+	/* If the log still has the snapshot's last entry, both must agree on its term. */
 	i = runs_until(log, from->snapshot_index);
 	if (i > 0)
 		return log->runs[i - 1].term == from->snapshot_term;
@@ -130,7 +130,7 @@ void raft_runs_compact(struct raft_log *log, uint64_t index, uint64_t term)
 		log->snapshot_index = index;
 		log->snapshot_term = term;
 	}
-	/* Also if the log begins before an older snapshot: those entries are removed now. */
+	/* Remove the entries even if index <= snapshot_index: the log may still hold some. */
 	if (index == log->last) {
 		log->n = 0;
 	} else if (until > 0) {

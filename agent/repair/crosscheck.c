@@ -42,7 +42,7 @@ static void finish(struct crosscheck *c)
 	c->running = false;
 }
 
-/* It may fail for a moment, while a namespace has no name on this node. */
+/* Begins the comparison at `index`. Does nothing while a namespace has no name on this node. */
 static void begin(struct crosscheck_round *r, uint64_t index)
 {
 	struct crosscheck *c = r->c;
@@ -130,7 +130,8 @@ static unsigned judge_copy(struct crosscheck_round *r, const struct copy_status 
 	return v.same;
 }
 
-/* A voter omits the namespaces that it knows to be dropped, so this node must know as much. */
+/* Whether this node has applied group 0 as far as each voter, whose digests omit the namespaces
+ * that were dropped by then. */
 static bool knows_drops(const struct crosscheck_round *r)
 {
 	uint64_t applied = executor_applied(r->svc->executors->of[META_GROUP]);

@@ -31,7 +31,7 @@ struct crosscheck {
 	uint64_t asked[RAFT_PEERS_MAX]; /* the index that each call is about */
 	uint64_t again_ms[RAFT_PEERS_MAX], until_ms[RAFT_PEERS_MAX];
 	uint64_t barrier_ms;		   /* when to request a barrier; 0: none is wanted */
-	uint64_t pause_ms;		   /* before the request after that */
+	uint64_t pause_ms;		   /* backoff between requests for a barrier */
 	unsigned unreachable;		   /* a bit for each voter that could not be reached */
 	struct service_comparison outcome; /* so far */
 };

@@ -40,7 +40,7 @@ struct digest_verdict {
 	bool confirmed; /* it agrees with the reference */
 	bool unanimous; /* it agrees with every voter too */
 	bool outvoted;	/* there is a reference, and it differs */
-	bool proven;	/* it and a majority with the reference have agreed before (crosscheck.h) */
+	bool proven;	/* it is outvoted, and proven to be the wrong one (crosscheck.h) */
 	bool disputed;	/* some voter differs from it */
 	unsigned same;	/* a bit for each voter that agrees with it */
 };

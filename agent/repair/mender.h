@@ -21,7 +21,7 @@ struct mender_order {
 	uint64_t id; /* 0: there has been none */
 	struct transfer_goal goal;
 	enum { ORDER_WAITING, ORDER_RUNNING, ORDER_ENDED } state;
-	uint64_t until_ms; /* for attempts that find the source behind or busy */
+	uint64_t until_ms; /* retry until then if the source is behind or busy */
 	struct err outcome;
 };
 

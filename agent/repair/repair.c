@@ -165,7 +165,7 @@ static void record_findings(struct service *svc, uint32_t group)
 {
 	struct err e;
 
-	/* A copy that was made before a finding may have the damage. */
+	/* Snapshots that were made before the damage was found may contain it. */
 	if (damage_report_news(svc, group))
 		snapshot_source_discard(snapshots_source(svc->snapshots), group);
 	/* After any other error, such as a full disk, the next step tries again. */

@@ -296,7 +296,7 @@ void snapshot_source_ask(struct snapshot_source *s, struct slice request,
 {
 	struct source_request *q = calloc(1, sizeof *q);
 
-	/* Without memory the request counts as lost, but the caller may wait for the reply. */
+	/* Without memory, drop the request, but send an empty reply: the caller may be waiting. */
 	if (!q) {
 		reply(ctx, slice_of(NULL, 0));
 		return;

@@ -27,7 +27,7 @@ struct make {
 	void (*made)(void *ctx, const struct snapshot_made *m, const struct err *e);
 	void *ctx;
 	uint64_t since_ms;
-	/* The first pin (by pinned_n) whose copy is recent enough for this request. */
+	/* The request needs a copy of the pin with this number (pinned_n) or a later one. */
 	uint64_t need;
 };
 
@@ -88,7 +88,7 @@ void source_add(struct snapshot_source *s, uint32_t group, struct snapshot_copy 
 bool source_want(struct snapshot_group *g);
 struct source_work *
 source_take_work(struct snapshot_source *s); /* with the lock; NULL: nothing to do */
-/* Without the lock: answers the requests that the copy of this pin, or its failure, settles. */
+/* Without the lock: reports the copy of this pin, or its failure, to requests with need <= pin. */
 void source_answer_makes(struct snapshot_source *s, uint32_t group, uint64_t pin,
 			 const struct manifest *m, const struct err *why);
 bool source_stopping(void *source);

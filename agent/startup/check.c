@@ -97,7 +97,7 @@ static int check_listeners(const struct agent_conf *conf, bool isolated, struct 
 		struct listen_socket found;
 		if (!pid || !listen_find(port, pid, &found))
 			return rc;
-		/* The running agent will release the port, but the host may be wrong too. */
+		/* The running agent holds the port. Bind to port 0 to check at least the host. */
 		snprintf(any_port, sizeof any_port, "%.*s:0",
 			 (int)(strrchr(address, ':') - address), address);
 		if (listen_tcp(keys[i], any_port, &fd, NULL))

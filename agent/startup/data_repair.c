@@ -139,7 +139,7 @@ static int await_permission(const char *why, struct err *e)
 	stop_signals(&blocked);
 	sigaddset(&blocked, SIGHUP);
 	pthread_sigmask(SIG_SETMASK, &blocked, NULL);
-	/* The path gives the process its name. It is gone if the program has been upgraded. */
+	/* Try the real path first, which keeps the process's name. It fails after an upgrade. */
 	if (readlink("/proc/self/exe", path, sizeof path - 1) > 0)
 		execv(path, self.argv);
 	execv("/proc/self/exe", self.argv);

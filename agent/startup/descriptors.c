@@ -24,7 +24,8 @@
 #define CLIENTS_LEAST 32u
 #define DATABASES_MOST 65536u
 
-/* own_need accounts for the links to peers that conf->connections includes. */
+/* The number of peers for which own_need() reserves descriptors. Their links also count towards
+ * conf->connections, so descriptors_share() adds them to that limit. */
 static unsigned peers_of(const struct agent_conf *conf)
 {
 	return conf->peers_n > PEERS_LEAST ? conf->peers_n : PEERS_LEAST;

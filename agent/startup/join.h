@@ -2,9 +2,9 @@
  *
  * It makes its own key, connects to a member with a join token, asks the leader of group 0 to add
  * it, and writes the answer as its agent.ini. From then on it is an ordinary node whose first
- * configuration does not include itself; it waits until the log brings one that does (raft.h,
- * "Joiner"). The file `joining` in its data directory records that it has never voted or
- * acknowledged an entry (consensus/rejoin.h).
+ * configuration does not include itself; it waits until the log brings one that does (raft_init in
+ * raft.h). The file `joining` in its data directory records that it has never voted or acknowledged
+ * an entry (consensus/rejoin.h).
  *
  * With TLS the node needs a certificate, signed by a member that has the authority's key. Whether
  * there is such a member is checked before anything is changed. If there is none, the error

@@ -5,7 +5,7 @@
 
 enum fate { FATE_UNDECIDED = 1, FATE_COMPLETE, FATE_ABANDONED };
 
-/* Fills in `first` for part 0 too. */
+/* Decodes an entry that is a part; false: it is not. For part 0, `first` is its own index. */
 static bool part_of(const struct wal_entry *entry, struct record_part *ret_part)
 {
 	struct record_head head;
@@ -58,7 +58,7 @@ static int make_empty(struct wal_entry *entry, struct err *e)
 int wal_read_decided(struct wal *w, const struct wal_span *span, struct wal_entry *ret_entries,
 		     size_t *ret_n, struct err *e)
 {
-	uint64_t known = 0; /* the first index of the request that `fate` is of */
+	uint64_t known = 0; /* `fate` belongs to the request that begins at this index */
 	size_t n = 0, kept = 0;
 	int fate = 0;
 	int rc = wal_read(w, span->group, span->from, span->n, span->max_bytes, ret_entries, &n, e);

@@ -483,8 +483,8 @@ void wal_beyond(struct wal *w, uint64_t keep_bytes, uint64_t *ret_index)
 {
 	memset(ret_index, 0, WAL_GROUPS_MAX * sizeof *ret_index);
 	wal_lock(w);
-	/* Also on disk are the next segment and, once segments have been deleted, the file kept for
-	 * the one after it. The current segment always stays. */
+	/* Count two more files: the spare for the next segment, and a deleted segment's file that
+	 * is kept for the spare after that. The current segment always stays. */
 	uint64_t bytes = 2 * w->segment_bytes;
 	size_t keep = 0;
 	while (keep < w->segments_n) {

@@ -108,7 +108,7 @@ bool frame_state_decode(struct slice payload, struct frame_state *ret_state);
 /* Writes frames in batches. Small payloads are copied; large ones are written from their place in
  * memory, so they must stay valid until the flush. */
 struct segment_out {
-	struct wal_appender file; /* the caller begins and ends it */
+	struct wal_appender file; /* the caller calls append_init and append_done */
 	uint32_t seed;
 	uint32_t chain;	 /* checksum of the last frame put */
 	uint32_t synced; /* written into each frame */

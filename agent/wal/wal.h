@@ -183,9 +183,9 @@ uint64_t wal_term(struct wal *w, uint32_t group, uint64_t index);
  * is none. Room for WAL_GROUPS_MAX. */
 void wal_beyond(struct wal *w, uint64_t keep_bytes, uint64_t *ret_index);
 
-/* Finds the group that keeps the oldest segment from being deleted. The segment can go once this
- * group is compacted to *ret_index, and so is any group that this function names next. False if no
- * full segment is held back. */
+/* Finds a group that keeps the oldest segment from being deleted, until it is compacted to
+ * *ret_index. Other groups may need the segment too: a call after that returns the next one. False
+ * if no full segment is held back. */
 bool wal_held_by(struct wal *w, uint32_t *ret_group, uint64_t *ret_index);
 
 #define WAL_RECENT_MS 3000

@@ -278,8 +278,8 @@ bool conf_list_next(const char **at, char *ret_item, size_t size);
 /* This node's own row among the peers; NULL if the configuration was not checked. */
 const struct conf_node *agent_conf_self(const struct agent_conf *c);
 bool agent_conf_is_replica(const struct agent_conf *c);
-/* Where other nodes and clients reach this node: at its listening address, unless that stands for
- * every address of the machine; then its own [peer N] says it. */
+/* The addresses at which other nodes and clients reach this node: its listening address, or the one
+ * in its own [peer N] if it listens on a wildcard address. */
 const char *agent_conf_peer(const struct agent_conf *c);
 const char *agent_conf_rpc(const struct agent_conf *c);
 

@@ -40,7 +40,7 @@
 		file, section, key, "64 hex digits", NULL, help, CONF_KEY, FIELD(st, field), 0, 0, \
 			0                                                                          \
 	}
-/* An optional key; without it the other nodes provide it. */
+/* An optional public key. If it is missing, it is learned from the other nodes. */
 #define MAYBE_KEY(file, section, key, st, field, fallback, help)                                 \
 	{                                                                                        \
 		file, section, key, "64 hex digits", fallback, help, CONF_KEY, FIELD(st, field), \

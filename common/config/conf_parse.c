@@ -449,7 +449,7 @@ static const char *bare_value(const struct conf_key *row, const char *value, cha
 {
 	size_t n = strcspn(value, "#");
 
-	/* In 0.2.0 quotes were part of a path. That stays, except around an absolute one. */
+	/* As in 0.2.0, quotes are part of a path, unless they enclose an absolute path. */
 	if (row->type == CONF_PATH && (value[0] == '"' || value[0] == '\'') && value[1] == '/')
 		n = (size_t)(strchrnul(strchrnul(value + 1, value[0]), '#') - value);
 	else if (row->type == CONF_PATH || row->type == CONF_PLACE || row->type == CONF_TEXT ||

@@ -39,7 +39,7 @@ struct frame_in {
 	bool filled;	      /* the last read filled all the space */
 	bool begins_large;    /* a large frame's head is at the start of the buffer */
 	struct blob *large;   /* the body that is being received, or was taken last; or NULL */
-	size_t large_n;	      /* received of it */
+	size_t large_n;	      /* bytes of `large` received so far */
 	uint8_t large_type;
 	bool large_taken;
 };

@@ -79,7 +79,7 @@ struct delayed_frame {
 
 struct link {
 	struct hub *hub;       /* must not be used once CLOSED */
-	struct listener *from; /* that accepted it, until `opened` has returned: hub.lock */
+	struct listener *from; /* its listener, until `opened` returns; guarded by hub.lock */
 	bool accepted;
 	atomic_bool opened; /* `opened` was or is being called; `peer` is set */
 	atomic_uint refs;
@@ -101,7 +101,7 @@ struct link {
 	int fd;		/* direct.c: the link's own, for the stream's socket; -1: NNG's aios */
 	uint64_t place; /* readers.c */
 	struct hub_timer deadline; /* for the dial, then for the hello */
-	bool extended;		   /* its hello has been given more time; the timer's thread */
+	bool extended;		   /* the hello's deadline was extended; timer thread only */
 	bool greets_late;	   /* the greeting waits for TLS to choose our identity */
 	struct hello *hello;	   /* NULL when complete */
 	struct frame_in in;
@@ -153,7 +153,7 @@ struct listener {
 
 struct hub {
 	char cluster_id[HELLO_CLUSTER_MAX];
-	struct link_identity self; /* its key and the secret: lock */
+	struct link_identity self; /* `lock` guards its key and `secret` */
 	uint8_t secret[LINK_SECRET_BYTES];
 	struct tls *tls; /* NULL: links are not encrypted */
 	bool (*trust)(void *ctx, struct link_identity *claimed, enum link_purpose purpose);
@@ -195,8 +195,8 @@ void hub_remove(struct hub *h, struct link *l);		   /* also from its listener's 
 void hub_reap(struct hub *h, struct link *l);
 /* Call when `opened` of an accepted link has returned, or will never be called. */
 void hub_settle(struct hub *h, struct link *l);
-/* Closes the links that are not yet in the state `until`; from: only those that it accepted.
- * hub.lock is held, and let go meanwhile. */
+/* Closes the links that are not yet in the state `until`; if `from` is set, only those that it
+ * accepted. hub.lock must be held, and is released temporarily. */
 void hub_close_links(struct hub *h, const struct listener *from, int until);
 
 /* between.c: whether to drop a frame of this link now. */
@@ -249,8 +249,8 @@ void direct_end(struct link *l);   /* on the reaper, when no thread is inside */
 void link_ready(struct hub *h, struct link *l, uint32_t events);
 
 /* send.c */
-void link_send_delayed(void *link);	/* the timer's */
-void link_free_delayed(struct link *l); /* the first frame */
+void link_send_delayed(void *link);	/* the callback of the timer `delay` */
+void link_free_delayed(struct link *l); /* removes the first delayed frame */
 void link_send_done(void *arg);		/* the write's callback */
 void link_write_on(struct link *l);	/* there is room again for a write that was stuck */
 /* Sends bytes of the hello without a frame, and changes to `state` in the same step. */

@@ -82,7 +82,7 @@ static void greet_late(struct link *l)
 	link_send_raw(l, l->hello->mine, HELLO_GREETING_BYTES, LINK_HELLO);
 }
 
-/* Unauthenticated connections may hold at most an eighth of the links for the longer time. */
+/* At most an eighth of the links may be unauthenticated with an extended hello deadline. */
 static bool reserve_extension(struct hub *h, uint64_t now_us, uint64_t until_us)
 {
 	for (uint32_t i = 0; i < HUB_EXTENSIONS_MAX && i < h->links_max / 8; i++) {

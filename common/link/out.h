@@ -19,7 +19,7 @@
 struct out_piece {
 	size_t at; /* it is written before this byte of `bytes` */
 	struct blob *blob;
-	size_t from, n; /* these of its bytes */
+	size_t from, n; /* the range of the blob to write */
 };
 
 struct out {

@@ -41,7 +41,7 @@ struct readers {
 	unsigned n;
 	atomic_uint waiting; /* threads in epoll_wait */
 	pthread_mutex_t lock;
-	struct reader_place *places; /* by descriptor: lock */
+	struct reader_place *places; /* indexed by descriptor; guarded by `lock` */
 	size_t places_n;
 };
 

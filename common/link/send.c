@@ -217,7 +217,7 @@ static bool is_kept(const struct blob *memory, struct slice part)
 	       (uintptr_t)part.p - (uintptr_t)memory->data < memory->size_bytes;
 }
 
-/* There is room for what is copied. */
+/* Appends `part`. The caller has reserved the space. */
 static void copy(struct out *o, struct slice part)
 {
 	if (part.n)

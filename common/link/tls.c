@@ -114,7 +114,7 @@ static int conn_init(nng_tls_engine_conn *c, void *stream, nng_tls_engine_config
 	const struct credentials *first = c->former ? c->former : c->credentials;
 	if (mbedtls_ssl_setup(&c->ssl, config->server ? &first->server : &first->client) != 0)
 		return NNG_ENOMEM;
-	/* Newer versions of mbedTLS refuse a server's certificate unless this is called. */
+	/* Newer versions of mbedTLS refuse a server's certificate without set_hostname(). */
 	bool asks = !config->server && first->issuer.hex[0];
 	if (mbedtls_ssl_set_hostname(&c->ssl, asks ? first->issuer.hex : NULL) != 0)
 		return NNG_ENOMEM;

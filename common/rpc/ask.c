@@ -48,7 +48,7 @@ struct rpc_pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *
 		return NULL;
 	bool works = f->status == 0 && f->body.n > 0 && f->body.p[0] == RPC_CALL_WORKS;
 	if (!works || !p->asked) {
-		/* Not asked: the request was cancelled, and its own answer will report that. */
+		/* !p->asked: the request was cancelled. Keep it until its own reply comes. */
 		if (!p->asked && pending_put(&c->table, p))
 			return NULL;
 		p->next = NULL;

@@ -71,7 +71,7 @@ int cert_issue_file(const char *cluster_id, const char *authority_key_path,
 struct cert_info {
 	enum link_kind kind;
 	char name[LINK_NAME_MAX];
-	uint8_t key[LINK_KEY_BYTES]; /* zeroes: the authority's */
+	uint8_t key[LINK_KEY_BYTES]; /* all zero in an authority's certificate */
 	bool authority;
 	uint64_t from_s, until_s; /* wall time, seconds since 1970 */
 };

@@ -131,8 +131,8 @@ int cert_renewals_pick(const char *cert_path, const struct cert_demand *d, uint6
 	if (rc)
 		return rc;
 	for (const char *at = text; next_pem(&at, one);) {
-		/* A certificate is backdated for peers whose clocks are behind. Leave them half of
-		 * that, and use the other half in case this clock is behind the signer's. */
+		/* Certificates are backdated by CERT_SKEW_S. Half of that is a margin for peers
+		 * with slow clocks, the other half for this clock being behind the signer's. */
 		if (cert_read(one, &info, NULL) || info.until_s <= best_s ||
 		    info.from_s + CERT_SKEW_S / 2 > d->at_s || !cert_meets(one, d))
 			continue;

@@ -103,7 +103,7 @@ static int write_file(const struct objects *o, int root, const char *path, struc
 	char in_root[PATH_MAX + 2];
 	int fd, sys = 0, races = 0;
 
-	/* Until the file is in it, a concurrent delete may remove its directory. */
+	/* Retry, since a concurrent delete may remove the parent directory while it is empty. */
 	while ((fd = openat(root, path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)) < 0) {
 		if (!is_gone(errno) || races++ == RACES_MAX)
 			return errno;

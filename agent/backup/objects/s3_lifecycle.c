@@ -43,7 +43,7 @@ static void add_rule(struct effects *all, const char *rule, const char *prefix)
 			 has_within(rule, "<Transition>", "</Transition>", ">DEEP_ARCHIVE<");
 	if (!covers || strstr(rule, "<ObjectSize"))
 		return;
-	/* Most objects have only one version, so a rule that keeps some frees nothing. */
+	/* Most objects have only one version, so a rule that keeps old versions frees nothing. */
 	all->frees_versions |= strstr(rule, "<NoncurrentVersionExpiration>") &&
 			       !strstr(rule, "<NewerNoncurrentVersions>");
 	all->frees_markers |= strstr(rule, "<ExpiredObjectDeleteMarker>true<") != NULL;

@@ -129,7 +129,7 @@ static int scan_record(struct chunk_scan *s, struct record_iter *it, const struc
 		return 0;
 	while (record_value_next(it, &v))
 		row[v.column] = v.value;
-	/* Only a restore inserts unused chunks, and it ends their sessions. */
+	/* Skip unreferenced chunks: only a restore inserts them, and it ends their sessions. */
 	return row[REFS].i > 0 ? add_row(s, inventory_volume(s->volumes, ns), row, e) : 0;
 }
 

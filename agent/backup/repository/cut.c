@@ -5,7 +5,7 @@
 struct cut_search {
 	const struct cut_request *q;
 	struct cut cut;
-	struct record_part part; /* of the position's entry, as is the next field */
+	struct record_part part; /* this and `transactions` describe the entry at the position */
 	uint64_t transactions;
 };
 

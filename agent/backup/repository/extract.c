@@ -25,7 +25,7 @@ struct extraction {
 	const struct inventory_base *base;
 	const struct inventory_range *range;
 	struct scratch_group g;
-	struct log_position before, after; /* the group's, around the wanted time */
+	struct log_position before, after; /* the group's log positions nearest to until_us */
 	uint64_t applied_us;		   /* timestamp of the group's last transaction */
 	uint64_t until_us;
 	struct cut cut; /* with a position */

@@ -1,7 +1,7 @@
 /* A backup repository: compressed and encrypted objects in an object store.
  *
  *   repository                          the format, a random id, and the cluster that owns it
- *   state/..., state-copy               what can be restored (state.h)
+ *   state/..., state-copy               what can be restored (stored_state.h)
  *   base/EPOCH-ID/...                   base copies (stored_base.h)
  *   log/EPOCH-GROUP/..., digests/...    log entries, and the cluster's digests (stored_log.h)
  *   chunks/VOLUME/..., refs/EPOCH/...   file contents, and who needs them (stored_chunks.h)

@@ -2,7 +2,7 @@
  *
  *   base/EPOCH-ID/GROUP-manifest
  *   base/EPOCH-ID/GROUP-NAMESPACE-PART    2 MiB of a database file
- *   base/EPOCH-ID/compared                {"voters":[name]} had the same digests; missing: none
+ *   base/EPOCH-ID/compared                {"voters":[name]}: those with equal digests; optional
  *
  * Memory does not depend on the size of the files. Threads: any.
  */

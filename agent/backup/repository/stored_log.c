@@ -100,7 +100,7 @@ static int compare_extents(const void *left, const void *right)
 	return (a->last < b->last) - (a->last > b->last);
 }
 
-/* A failure counts only when the object is reached. */
+/* Reads ahead. An error is kept, and reported by deliver() only if the object is needed. */
 static int download(void *ctx, size_t i, struct err *e)
 {
 	struct stored_log_reader *r = ctx;

@@ -131,7 +131,7 @@ int stored_state_save(struct repository *r, struct inventory *v, struct state_ve
 
 	if (rc)
 		return rc;
-	/* After a failed save, the newest may or may not be the writer's last attempt. */
+	/* A failed save may have been stored anyway, so accept any attempt of this writer. */
 	bool is_own = l.newest.generation == own->generation && l.newest.term == own->term &&
 		      l.newest.number <= own->number;
 	if (is_later(last, &l.newest))

@@ -87,8 +87,8 @@ static int compare_digests(struct verification *v, struct err *e)
 	json_t *all = json_object_get(v->expected, "namespaces");
 	int rc = scratch_group_save(&v->g, e);
 
-	/* Digests cover the remembered clients, so they are comparable only under the same limit.
-	 */
+	/* Digests include the stored client sessions, so they are comparable only if the limit
+	 * store.sessions was the same. */
 	if (json_field_count(v->expected, "sessions") != v->g.base->sessions)
 		return rc;
 	for (void *it = json_object_iter(all); it && !rc; it = json_object_iter_next(all, it)) {
