@@ -5,7 +5,7 @@
  * never mix, and nothing is lost when the process dies. Control characters in the text are written
  * as \xNN.
  *
- * Only programs and the agent's node/ and net/ log; libraries return errors.
+ * Code that has a caller to report to returns its errors, and leaves the logging to that caller.
  *
  * Each line belongs to a part of the program (LOG_PARTS). A part may have its own level, above or
  * below the general one: raft at debug logs every vote and every append, without affecting other

@@ -36,7 +36,7 @@
 enum rpc_method {
 	RPC_SQL = 1,	/* sql_request -> sql_answer (status travels inside the answer) */
 	RPC_STATUS = 2, /* -> JSON, one element of `drover status -o json`'s nodes */
-	RPC_WAL = 3,	/* varint group, from, n, max bytes, wait_ms -> entries (node/ documents) */
+	RPC_WAL = 3,	/* varint group, from, n, max bytes, wait_ms -> entries of the log */
 	RPC_BARRIER = 4,    /* varint group -> varint index: a MARK entry, committed */
 	RPC_DIGEST = 5,	    /* varint group, index, wait_ms -> JSON {"namespaces":{"main":"hex"}} */
 	RPC_TRANSFER = 6,   /* varint group, target (0: any) */
