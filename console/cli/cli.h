@@ -36,8 +36,8 @@ int cli_connect_to(struct cli *cli, const struct client_node *nodes, size_t n,
 int cli_fail(struct cli *cli, const struct err *e);
 int cli_exit_code(int code); /* prints nothing */
 int cli_usage(struct cli *cli, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Part of the usage error of subcommands without a dry run. The console then asks for confirmation
- * without one. */
+/* Text in the usage error of a subcommand that has no dry run. When the console finds it, it asks
+ * for confirmation without showing a dry run. */
 #define CLI_NO_DRY_RUN " has no dry run"
 
 /* Asks on the terminal. Returns true on yes or with --yes; false without a terminal and --yes (exit

@@ -1,8 +1,8 @@
-/* Tells other programs of the same user where a running load test can be asked how it goes: the
- * address of its coordinator, in the state file `load`.
+/* Publishes the address of a running load test's coordinator in the state file `load`, so that
+ * other programs of the same user can query the test's progress.
  *
- * The file is locked as long as the test runs, so that one that is left over is not believed. Of
- * several tests at once the first has the file.
+ * The file is locked while the test runs, so a leftover file is recognized and ignored. If several
+ * tests run at once, only the first is published.
  *
  * Threads: any.
  */

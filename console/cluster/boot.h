@@ -19,8 +19,8 @@ struct boot {
  */
 int boot_set(const struct cluster_conf *conf, const struct conf_node *node, const char *data,
 	     bool no_systemd, bool dry_run, struct boot *ret_boot, struct err *e);
-/* The same for any service. `variables` is a script that sets those of boot.sh, `unit` the text of
- * its unit, and `by` the first choice; BOOT_NOBODY removes what there is. */
+/* The same for any service. `variables` is a script that sets boot.sh's variables, `unit` the text
+ * of the systemd unit, and `by` the preferred method; BOOT_NOBODY removes the existing setup. */
 int boot_set_service(const struct conf_node *host, const char *variables, const char *unit,
 		     enum boot_by by, bool dry_run, struct boot *ret_boot, struct err *e);
 /* Continues a sentence about the node: ", systemd runs it". `start`: the command that starts it. */

@@ -91,7 +91,7 @@ static void print_next(const struct cli *cli, const struct cluster_conf *conf)
 			cli_text(cli, "image"));
 }
 
-/* Says what does not go together; NULL: all does. */
+/* Returns an error message if the flags conflict, else NULL. */
 static const char *contradiction(const struct cli *cli)
 {
 	bool kubernetes = cli_flag(cli, "kubernetes"), containers = cli_flag(cli, "containers");

@@ -87,7 +87,7 @@ static int issue_far(struct cli *cli, const struct keys_owner *o, uint64_t for_s
 	return sent;
 }
 
-/* A member signs only the further names that its own certificate has. */
+/* Checks that `pem` has the names of [tls]: a member signs only names from its own certificate. */
 static int check_names(const struct cluster_conf *conf, const uint8_t *key, const char *pem,
 		       struct err *e)
 {

@@ -9,7 +9,7 @@
 #include "console/cluster/members.h"
 
 #define KEYS_PATH_MAX (CONF_PATH_MAX + 80)
-/* `drover regain` leaves a copy of the backup key, which the lost directory also had. */
+/* `drover regain` copies the backup key here, to record that the lost directory contained it. */
 #define KEYS_LOST_BACKUP_KEY "keys/backup.key.lost"
 
 struct keys_owner {

@@ -133,7 +133,7 @@ static void fill_outside(struct cluster_conf *c, const struct make_options *o)
 	}
 }
 
-/* The same for KUBERNETES_KEYS in the Pods. */
+/* Changes the paths and RPC addresses to those that apply inside the Pods. */
 static void move_inside(struct cluster_conf *c)
 {
 	snprintf(c->dir, sizeof c->dir, KUBERNETES_KEYS);

@@ -115,7 +115,7 @@ void make_node_request(const struct conf_node *node, const struct agent_conf *a,
 	*ret_request = r;
 }
 
-/* A container does not see the authority's key. r's keys are ignored. */
+/* Signs renewals in advance, since a container cannot read the CA key. r's keys are ignored. */
 static int make_renewals(const struct cluster_conf *c, struct cert_request r, const char *ca,
 			 const char *key_path, const char *cert_path, struct err *e)
 {

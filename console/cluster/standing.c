@@ -8,8 +8,8 @@
 
 #define ASK_MS 1000
 
-/* Returns what the other nodes know about this node; its own report is ignored, because the others
- * must be able to find it. NULL: the same address as in cluster.ini, or nothing. */
+/* Returns the node's entry in the other nodes' newest member list, which is where they look for it;
+ * its own report is ignored. NULL: there is none, or it has the addresses of cluster.ini. */
 static const json_t *other_row(const struct cluster_view *view, const struct cluster_node *node)
 {
 	const struct cluster_node *newest = NULL;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* How long content_space waits for the nodes: without any figures, and with older ones. */
+/* How long content_space waits for the nodes: the first time, and when it has older figures. */
 #define SPACE_FIRST_US 2000000
 #define SPACE_NEWER_US 200000
 

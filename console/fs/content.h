@@ -44,8 +44,8 @@ int content_load(struct fs_content *c, const struct fs_piece *piece, uint64_t fr
 /* Nothing will name these chunks. Returns at once; the cluster is told soon. */
 void content_give_up(struct fs_content *c, const struct fs_piece *piece);
 
-/* What can still be stored, with all copies: the nodes' free space, as far as `copies` distinct
- * nodes have it together. */
+/* Total and free space for file contents, given that each chunk needs `copies` distinct nodes
+ * (distribution_room). */
 struct content_space {
 	uint64_t total_bytes, free_bytes;
 	/* This file system's chunk files on `reported_n` of the `nodes_n` nodes; of them, those

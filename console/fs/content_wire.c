@@ -59,7 +59,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 	content_job_unref(job);
 }
 
-/* For a load; a store's head was made with its checksums. */
+/* Encodes the request for a load. That of a store was encoded earlier, with its checksums. */
 static void put_head(struct content_job *job, struct buf *b)
 {
 	struct chunk_request r = {

@@ -1,9 +1,9 @@
-/* Which node gets the next copy of a chunk, and which one is asked for it.
+/* Chooses the node that gets the next copy of a chunk, and the node to read a chunk from.
  *
- * Nodes that answer come before those that owe an answer, and these before those without a
- * connection. Among equals, a new copy goes to a zone that has none yet. Next, a node on this
- * machine comes first, for the first copy or to read; new copies then go where there is space: a
- * node with twice as much gets twice as many.
+ * Responsive nodes are preferred, then those with unanswered requests, then disconnected ones.
+ * Among equals, a new copy goes to a zone that has none yet. Next, a node on this machine is
+ * preferred for the first copy and for reads. Other copies are placed at random, weighted by free
+ * space: a node with twice as much gets twice as many.
  *
  * Threads: pure.
  */

@@ -56,7 +56,7 @@ static void forget_volumes(struct drain_result *r)
 	r->volumes_n = 0;
 }
 
-/* Below that level the cluster would reject or delay every question about files. */
+/* Checks for LEVEL_WITH_FILES, below which the cluster rejects or delays requests about files. */
 static bool may_have_files(const struct drain *d)
 {
 	bool asked = false, may = false;

@@ -1,18 +1,18 @@
-/* Whole trees of files, into a file system, out of it, and away: what `drover fs put`, `get`, `rm`
- * and `du` do.
+/* Copies whole trees of files into and out of a file system, removes them and measures them, for
+ * `drover fs put`, `get`, `rm` and `du`.
  *
  * Paths in the file system begin at its root, with or without a slash. Names may contain any bytes
  * but a slash and a NUL.
  *
- * The destination follows cp's rules: what exists as a directory gets the sources into it, under
- * their own last names; otherwise `to` is the only source's new name. A file replaces a file, a
- * directory is merged into a directory, and neither replaces the other. A source that ends with
- * "/." stands for what is in the directory. So the same call again gives the same tree.
+ * The destination follows cp's rules: if `to` is an existing directory, the sources are copied into
+ * it under their base names; otherwise `to` is the only source's new name. A file replaces a file,
+ * a directory is merged into a directory, and neither replaces the other. A source that ends with
+ * "/." stands for what is in the directory. So repeating a call gives the same tree.
  *
- * A file appears under its name only when it is complete: until then readers find the old one. What
- * is interrupted leaves no half file, neither here nor there. Modes, times, symbolic and hard
- * links, holes and extended attributes are kept; owners, special files and attributes other than
- * user.* if this process is root. fstree_get never writes through a symbolic link below `to`.
+ * A file appears under its name only when it is complete: until then readers find the old one. An
+ * interrupted copy leaves no incomplete file on either side. Modes, times, symbolic and hard links,
+ * holes and extended attributes are kept; owners, special files and attributes other than user.* if
+ * this process is root. fstree_get never writes through a symbolic link below `to`.
  *
  * One bad file does not end the work: `problem` gets its path and a sentence, and the count says
  * how many there were. An error is returned only if nothing more can be done: no quorum, no space,
@@ -51,7 +51,7 @@ struct fstree {
 	unsigned flags;
 	/* About every FSTREE_PROGRESS_MS. false: stop, with ERR_CLOSED. May be NULL. */
 	bool (*progress)(void *ctx, const struct fstree_count *count);
-	/* The path is the source's, here or there. May be NULL. */
+	/* Gets the path of the source, which is local for fstree_put. May be NULL. */
 	void (*problem)(void *ctx, const char *path, const char *what);
 	void *ctx;
 };

@@ -1,8 +1,8 @@
 /* A file system, as commands and mounts use it: its metadata.
  *
  * volume_start and volume_ask send operations (common/proto/fs.h) to the cluster, which repeats
- * them safely until they are done or their time is up. What one volume has changed, its later reads
- * see; what others have changed, only those with VOLUME_NEWEST do for certain.
+ * them safely until they are done or their time is up. Reads always see this volume's own changes.
+ * Only reads with VOLUME_NEWEST are certain to see those of other clients.
  *
  * The volume joins the file system as a session when one is first needed, and tells it every
  * FS_SILENCE_MS / 3 that it is alive. If the session ends all the same (this machine slept, or was
@@ -43,7 +43,7 @@ uint64_t volume_number(const struct volume *v); /* in the ids of its chunks */
 uint32_t volume_copies(const struct volume *v);
 
 enum volume_flag {
-	VOLUME_NEWEST = 1, /* reads see everything that anybody was told as done */
+	VOLUME_NEWEST = 1, /* reads see every change that was acknowledged to any client */
 };
 
 /* status 0: `replies`, one for each operation, each with its own errno. Otherwise the request as a

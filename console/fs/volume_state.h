@@ -4,7 +4,7 @@
  * References are held by the owner, by each request until the client has answered it, and by
  * functions that wait. So volume_close need not wait for a cluster that does not answer: it takes
  * `done` from the requests under way and fails them itself; the client's answers come later, if at
- * all, and find nobody.
+ * all, and are ignored.
  */
 #ifndef DROVER_CONSOLE_FS_VOLUME_STATE_H
 #define DROVER_CONSOLE_FS_VOLUME_STATE_H

@@ -75,7 +75,7 @@ static int try_address(struct dialing *d, const struct addrinfo *a)
 	return error;
 }
 
-/* A firewall may forget one connection while the node's health, on another, stays good. */
+/* Detects a connection that a firewall has dropped; health checks use another one and miss that. */
 static void keep_alive(int fd)
 {
 	const int probe_s = 15, dead_ms = 60000;

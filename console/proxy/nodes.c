@@ -201,7 +201,7 @@ void nodes_update(struct proxy_nodes *all)
 
 /* --- choices --- */
 
-/* Lower is better. An older node is the next to be restarted, and its sessions could not move. */
+/* Lower is better. A legacy node is the next to be restarted, and its sessions cannot move. */
 static unsigned rank_of(const struct proxy_node *node, unsigned group)
 {
 	bool leads = group && node->seen.leads >> (group - 1) & 1;

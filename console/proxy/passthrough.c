@@ -2,7 +2,7 @@
 
 #define ACCESS_DENIED 1045
 
-/* The proxy's request for TLS has taken one number of the login. */
+/* The offset of the login's sequence numbers: 1 if the proxy's TLS request has used one. */
 static uint8_t shift_of(const struct backend *b)
 {
 	return b->endpoint.tls != NULL;

@@ -77,8 +77,8 @@ bool replay_put_items(const struct proxy_replay *r, struct buf *b);
 
 /* Call it for the beginning of a response that is passed on, or discarded, before its end. */
 void replay_note_part(struct proxy_replay *r, struct slice part);
-/* Takes the RELAY_DONE of a command, before its items. `packets`: the journal; `response`: what
- * replay_note_part() has not had. */
+/* Takes a command's RELAY_DONE, before its items are applied. `packets`: the journal; `response`:
+ * the rest of the response, which was not passed to replay_note_part(). */
 void replay_note_command(struct proxy_replay *r, const struct relay_message *done,
 			 struct slice packets, struct slice response);
 /* Empties the log. The first obstacle of a transaction counts. */

@@ -438,7 +438,8 @@ static void take_file_packet(struct proxy_session *s, const struct whole_packet 
 	add_to_journal(s, p);
 }
 
-/* A write by a stored function or a later statement needs a RELAY_NOTICE first. */
+/* A SELECT counts as a read. If it writes after all, by a stored function or a later statement, the
+ * node sends RELAY_NOTICE first. */
 static bool is_select(uint8_t code, struct slice payload)
 {
 	if (code != COM_QUERY)

@@ -78,7 +78,7 @@ void transfer_leave(struct proxy_transfer *t)
 	t->receive_fd = -1;
 }
 
-/* A successor of release 0.4.0 keeps its copy of the descriptor open. */
+/* Uses shutdown(), because a successor of release 0.4.0 keeps its copy of the descriptor open. */
 void transfer_close(struct proxy_transfer *t)
 {
 	shutdown(t->receive_fd, SHUT_RDWR);

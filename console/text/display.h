@@ -21,7 +21,7 @@ size_t display_width(struct slice s);
  * ends with "…". */
 size_t display_put(FILE *f, struct slice s, size_t columns_max);
 
-/* Whether both write this character as it is. */
+/* Whether this character is shown as it is, without an escape. */
 bool display_is_plain(uint32_t c);
 
 #endif

@@ -153,7 +153,7 @@ static void restart_stuck(struct cli *cli, struct outcomes *o)
 	free(view);
 }
 
-/* Whoever deploys all nodes wants to use the cluster, so this waits until it is healthy. */
+/* Waits until the cluster is healthy, since a user who deploys all nodes wants to use it next. */
 static int await_health(struct cli *cli)
 {
 	struct cluster_view *view = calloc(1, sizeof *view);

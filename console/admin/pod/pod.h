@@ -1,5 +1,5 @@
-/* A Pod of the StatefulSet that make_kubernetes.h writes, as a program inside of it sees it: who it
- * is, and its node's identity on the network. For `drover pod`.
+/* The identity of the Pod that `drover pod` runs in, and its node's identity on the network. The
+ * Pod belongs to the StatefulSet that make_kubernetes.h writes.
  */
 #ifndef DROVER_CONSOLE_ADMIN_POD_POD_H
 #define DROVER_CONSOLE_ADMIN_POD_POD_H
@@ -23,7 +23,7 @@ struct pod {
 	uint8_t admin_key[LINK_KEY_BYTES];
 };
 
-/* ERR_INVALID: this is no such Pod. */
+/* ERR_INVALID: this program is not running in a Pod of that StatefulSet. */
 int pod_init(struct pod *p, struct cli *cli, const char *dir, struct err *e);
 /* Sets up the network as the node itself, with key and certificates from its directory. p must
  * outlive the hub. */

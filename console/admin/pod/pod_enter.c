@@ -49,7 +49,7 @@ static bool is_removed(struct pod *p, uint32_t id)
 	json_t *list = NULL;
 	bool removed = false;
 
-	/* After an outage nobody may answer. Then the node starts, and is told by the others. */
+	/* If no node responds, start anyway; the others will report a removal later. */
 	if (members_list(p->cli, &list, NULL) == 0)
 		removed = strcmp(json_field_text(members_find(list, id), "role"), "removed") == 0;
 	json_decref(list);

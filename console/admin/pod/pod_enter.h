@@ -3,8 +3,8 @@
  * A volume with a node's files stays as it is, so that the same node comes back. Files of a node
  * that has left the cluster, or was removed, are deleted. An empty volume gets a founder's key and
  * agent.ini (pod_founders.h) if the Pod is one of the founders' and the founder was not removed;
- * otherwise the cluster gets a new member. A member that had this Pod's address and whose volume is
- * lost is removed for it.
+ * otherwise the cluster gets a new member. If a member had this Pod's address and has lost its
+ * volume, the new one replaces it.
  *
  * Each step may be repeated after the Pod was ended in the middle of it.
  */

@@ -91,7 +91,7 @@ static void read_line(struct slice line, char ret_text[CONF_LINE_MAX + 2])
 		ret_text[0] = 0;
 }
 
-/* Whether the section says who the node is, instead of how it works. */
+/* Whether the section defines the node's identity: [node], [peer], [user] or [tls]. */
 static bool is_identity(const char *section)
 {
 	size_t n = strcspn(section, " ");
@@ -153,7 +153,7 @@ static int apply_settings(struct buf *text, struct err *e)
 	return rc;
 }
 
-/* Writes the text beside agent.ini, and takes it only if an agent could run on it. */
+/* Writes the text to a temporary file, and renames that to agent.ini only if it is valid. */
 static int replace(const struct pod *p, struct buf *text, struct err *e)
 {
 	char next[PATH_ROOM], path[PATH_ROOM];

@@ -12,8 +12,8 @@
 
 /* Makes node.crt and ca.crt, and the same for HTTPS: http.crt, http.key. */
 int pod_files_certify(const struct pod *p, const char *node_name, struct err *e);
-/* Of `identity` these count: [node] without its paths, peers, users. ERR_CONFIG: settings.ini says
- * something that agent.ini must not; the old agent.ini stays. */
+/* Writes agent.ini. Takes only [node] without its paths, the peers and the users from `identity`.
+ * ERR_CONFIG: settings.ini has a setting that is not allowed; the old agent.ini stays. */
 int pod_files_write(const struct pod *p, const struct agent_conf *identity, struct err *e);
 /* Both, for a directory that has an agent.ini. */
 int pod_files_renew(const struct pod *p, struct err *e);

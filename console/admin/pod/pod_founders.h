@@ -2,11 +2,11 @@
  * data and comes back (agent/consensus/rejoin.h). Nothing on the volume tells the two apart, and a
  * member that forgot its votes must not vote like a new one.
  *
- * A node founds only after every other founder has said since this began that it has no data. Its
- * agent says so, or, before there is one, this function in the other Pods: it answers them while it
- * asks. One answer of somebody who has data is enough for coming back. So the first start waits
- * until all founders' Pods run, and a node that has lost its data waits for one that has not. A
- * founder that is so late that the others have elected a leader is like one that has lost its data.
+ * A node founds the cluster only after every other founder has reported, during this call, that it
+ * has no data. The report comes from that founder's agent or, before the agent runs, from this
+ * function in its Pod. If any founder reports data, the node rejoins instead. So the first start
+ * waits until all founders' Pods run, and a node that has lost its data waits for one that has not.
+ * A founder that starts after the others have elected a leader also rejoins.
  */
 #ifndef DROVER_CONSOLE_ADMIN_POD_POD_FOUNDERS_H
 #define DROVER_CONSOLE_ADMIN_POD_POD_FOUNDERS_H

@@ -13,7 +13,7 @@
 #define TRY_MS 150000 /* less than terminationGracePeriodSeconds in kubernetes.yaml */
 #define AGAIN_MS 1000
 
-/* Makes the cluster as the command line sees it from the node's agent.ini. */
+/* Builds p->cli->conf, which normally comes from cluster.ini, from the node's agent.ini. */
 static int load(struct pod *p, const struct agent_conf *a, struct err *e)
 {
 	struct cluster_conf *c = calloc(1, sizeof *c);

@@ -1,7 +1,7 @@
-/* What a Pod's node does before its agent is ended: if the StatefulSet is to have fewer Pods than
- * this one's ordinal, the node leaves the cluster. After a deletion or an upgrade the Pod comes
- * back, and nothing is done. Nor with no Pods at all: the whole cluster is stopped then, and keeps
- * its members.
+/* Runs before a Pod's agent is stopped. If the StatefulSet is being scaled down so that it no
+ * longer includes this Pod, the node leaves the cluster. It stays a member after a deletion or an
+ * upgrade, since the Pod comes back. It also stays if the StatefulSet is scaled to zero, which only
+ * stops the whole cluster.
  */
 #ifndef DROVER_CONSOLE_ADMIN_POD_POD_LEAVE_H
 #define DROVER_CONSOLE_ADMIN_POD_POD_LEAVE_H

@@ -92,7 +92,7 @@ static int examine_agent(struct found_dir *f, struct err *e)
 	f->deployed = strstr(line, "deployed");
 	f->outdated = strstr(line, "outdated");
 	json_t *status = survey_ask(f, RPC_STATUS);
-	/* After an interrupted attempt it may be about to load the key that was found. */
+	/* Retry: after an interrupted `regain`, the agent may not have loaded its new key yet. */
 	for (int i = 0; i < 3 && !status && strstr(line, "running"); i++) {
 		cli_sleep_ms(1000);
 		status = survey_ask(f, RPC_STATUS);

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #define WORDS_MAX 80
-/* In quotes a path may have commas. (With --volume it could have no colon.) */
+/* The quotes allow commas in the path. (--volume is not used, because it allows no colon.) */
 #define MOUNT "--mount=type=bind,\"source=%s\",target=" CONTAINER_DIR
 
 static const char *image_of(const struct conf_node *node)
@@ -199,7 +199,7 @@ static void add_ports(struct words *w, const struct conf_node *node, const struc
 	}
 }
 
-/* With these labels Compose takes the container for its own, and makes it anew as its file says. */
+/* Adds labels so that Compose treats the container as its own and recreates it from its file. */
 static void add_labels(struct words *w, const struct conf_node *node, const char *service)
 {
 	char project[PROJECT_MAX];

@@ -14,8 +14,8 @@ const char *container_ip(const struct conf_node *node, char ret_ip[INET_ADDRSTRL
  * its contents to that user, since commands such as `key rotate` may have written there. */
 int container_give_dir(const struct conf_node *node, struct stat *ret_dir, struct err *e);
 
-/* Whether the image that cluster.ini names still is the one with this id: the key may have been
- * changed, or the image built anew. True if it is not here. */
+/* Whether the image that cluster.ini names still has this id. The setting may have been changed, or
+ * the image rebuilt. Also true if the image is not on this machine. */
 bool container_has_image(const struct conf_node *node, const char *id);
 
 /* Tries whether the image holds an agent that can read the node's configuration. */
@@ -24,7 +24,7 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 /* `directory` is from container_give_dir. */
 int container_run(const struct conf_node *node, const struct stat *directory, struct err *e);
 
-/* The same two for a proxy, whose host.dir holds its files. `node` is any of its cluster. */
+/* The same two functions for a proxy, whose files are in host.dir. `node`: any of the nodes. */
 int container_try_proxy(const struct conf_proxy *p, struct err *e);
 int container_run_proxy(const struct conf_proxy *p, const struct conf_node *node, struct err *e);
 

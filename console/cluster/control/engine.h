@@ -52,8 +52,8 @@ int engine_begin(const char *const *args, struct err *e);
 /* Runs a command and waits for it, with its stdout and stderr going to fd. */
 int engine_run_to(const char *const *args, int fd, struct err *e);
 
-/* For other programs around it, such as Compose. Starts one in a process group of its own, which ^C
- * does not reach. Returns 0 or an errno. */
+/* Starts any program, such as Compose, in a process group of its own, which ^C does not reach.
+ * Returns 0 or an errno. */
 int engine_spawn(const char *program, const char *const *args, int out, int err, pid_t *ret_pid);
 /* Waits for the process and returns its exit code, or 128 + the signal that killed it. */
 int engine_wait(pid_t pid);

@@ -289,8 +289,8 @@ static bool ended(const struct conf_node *node, const struct control_started *st
 {
 	char script[160], line[64];
 
-	/* Between fork and exec it is not recognisable as an agent yet, and a dead one may not have
-	 * been reaped. */
+	/* Checks only the process state. Between fork and exec the process is not recognisable as
+	 * an agent yet, and a dead one may still be a zombie. */
 	snprintf(script, sizeof script,
 		 "stat=$(cat /proc/%d/stat 2>/dev/null)\n"
 		 "case ${stat##*) } in '' | [ZX]*) echo ended ;; esac\n",

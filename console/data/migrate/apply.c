@@ -279,7 +279,7 @@ static int read_batch(struct log_applier *a, struct err *stream_error, struct er
 	return 0;
 }
 
-/* A new file is stored at once, since the source may purge the old one. */
+/* Whether to update the bookmark. A new log file requires it: the source may purge the old one. */
 static bool needs_storing(const struct log_applier *a, size_t database)
 {
 	const struct destination *d = &a->targets[database];

@@ -46,7 +46,7 @@ int destination_open(struct destination *d, const struct migration *m, size_t da
 	    bookmark_read(&d->remote, d->name, &b, e))
 		return e->code;
 	d->stored = d->applied = b.applied;
-	/* A server that logs statements rejects writes at this level. */
+	/* Not for an export: a server that logs statements rejects writes at READ COMMITTED. */
 	if (migration_exports(m))
 		return 0;
 	return remote_run(&d->remote, e, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");

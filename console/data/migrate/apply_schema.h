@@ -2,10 +2,11 @@
  *
  * The statement cannot commit together with the bookmark. So the bookmark first gets a fingerprint
  * of the object, and a later run repeats the statement only if that is still the same. A statement
- * that leaves it the same is harmless to repeat, since no row is written in between. The exceptions
- * exchange names, and are extended so that they also remove a marker.
+ * that leaves it the same is harmless to repeat, since no row is written in between. The exception
+ * is a statement that swaps names. For it, a marker is added first and the statement is extended to
+ * remove the marker, which changes the fingerprint.
  *
- * A named lock keeps a statement of an earlier run from ending later.
+ * A named lock keeps a statement of an earlier run from taking effect during a later run.
  *
  * Threads: one.
  */

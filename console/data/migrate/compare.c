@@ -147,7 +147,7 @@ static int spoiled(const struct side *side, struct err *e)
 		       side->name);
 }
 
-/* Completes the tables from `first` on. */
+/* Sets has_snapshot and estimated_rows of p->tables, from index `first` on. */
 static int read_engines(struct comparison_pair *p, size_t database, size_t first, struct err *e)
 {
 	struct remote_rows list;

@@ -231,7 +231,8 @@ static void add_column(struct describing *d, const struct my_column *c)
 	}
 }
 
-/* A foreign key creates such an index. The sides name and drop it by different rules. */
+/* Whether the index may be a foreign key's implicit one, which each side names and drops by
+ * different rules. */
 static bool serves_foreign(const struct my_table *t, const struct my_key *key)
 {
 	for (uint32_t i = 0; i < t->foreigns_n && key->kind == MY_KEY; i++) {

@@ -317,7 +317,7 @@ static int take_change(void *ctx, const struct source_change *c, struct err *e)
 	return cli_interrupted() ? err_set(e, ERR_REFUSED, "interrupted") : 0;
 }
 
-/* Whether the comparison must do without what it has tried to read. */
+/* Whether reading the log has failed permanently, so that the comparison must do without it. */
 static bool is_unreadable(int rc, const struct err *e)
 {
 	return rc && !remote_may_retry(e) && !cli_interrupted();

@@ -193,7 +193,7 @@ static bool add_row(struct table_scan *s, int side, char **values, const unsigne
 		s->hashes[i] = hash_value(s, &s->columns[i], slice_of(values[i], lengths[i]));
 	for (size_t k = 0; k < r->key_n; k++)
 		key[k] = s->hashes[r->key[k]];
-	/* It is odd, so that no number of equal rows adds up to zero. */
+	/* The hash is made odd, so that the hashes of equal rows can never add up to zero. */
 	uint64_t all = hash(s, s->hashes, r->columns_n * sizeof *s->hashes) | 1;
 	uint64_t identity = r->key_n ? hash(s, key, r->key_n * sizeof *key) : all;
 	struct row_bucket *bucket = &s->buckets[(identity >> 1) % s->buckets_n];

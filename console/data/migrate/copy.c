@@ -78,7 +78,8 @@ static int create_table(struct migrate_copy *c, const struct source_table *t, st
 	return rc;
 }
 
-/* The library holds a whole row in memory, so the server cuts values that are refused anyway. */
+/* Appends a SELECT item. LEFT() cuts values that are too large to copy anyway, because the client
+ * library holds a whole row in memory. */
 static void put_item(const struct relation_column *c, enum flavor flavor, struct buf *b)
 {
 	bool cuts = flavor != FLAVOR_DROVER &&

@@ -276,7 +276,7 @@ static int store_batch(struct copy_target *t, struct copy_batch *b, struct err *
 	return rc;
 }
 
-/* If the failure lasts, the transaction reports its cause. */
+/* Resends a failed lane's batch as a transaction, which reports the error if it persists. */
 static int recover_lane(struct copy_target *t, struct copy_lane *l, struct err *e)
 {
 	remote_close(&l->remote);

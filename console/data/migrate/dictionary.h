@@ -42,8 +42,8 @@ struct stored_objects {
 	size_t n;
 };
 
-/* Selects the database, unless another one is selected. ERR_CONFLICT: an object was dropped
- * meanwhile. After a failure *ret_objects is empty, and may be freed. */
+/* Leaves the database selected, unless another one was selected before. ERR_CONFLICT: an object was
+ * dropped meanwhile. After a failure *ret_objects is empty, and may be freed. */
 int dictionary_read(struct remote *r, const char *database, struct stored_objects *ret_objects,
 		    struct err *e);
 /* The same for the kinds from `first` on. */
@@ -60,7 +60,7 @@ int dictionary_read_collation(struct remote *r, const char *database,
 			      char ret_name[DICTIONARY_COLLATION_SIZE], struct err *e);
 /* The name of a collation on that side, or of the nearest one that it has. */
 const char *dictionary_collation(const struct side *side, const char *name);
-/* Appends a schema statement with such names. `sql_mode` may be NULL. */
+/* Appends a schema statement with its collations replaced in that way. `sql_mode` may be NULL. */
 void dictionary_put_adapted(const struct side *target, struct slice sql, const char *sql_mode,
 			    struct buf *b);
 /* Makes a session of the cluster read table definitions as the source does, and never as SQLite. */

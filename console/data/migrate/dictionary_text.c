@@ -3,7 +3,7 @@
 #include "common/mysql/collation.h"
 #include "common/mysql/parse/lexer.h"
 
-/* A trigger's body can end with a comment that reaches to the end of its line. */
+/* GUARD_END begins with a newline, because a trigger's body can end with a line comment. */
 #define GUARD_BEGIN "IF " DICTIONARY_GUARD " IS NULL THEN "
 #define GUARD_END "\n; END IF"
 #define GUARD_STATUS "DISABLE ON SLAVE"

@@ -104,7 +104,7 @@ static int try_node(const struct login_attempt *t, uint32_t node, bool prefers_l
 	return rc;
 }
 
-/* The reason of a node that has responded says more than the silence of another. */
+/* Tries each node. The error of a node that has responded is preferred to another's timeout. */
 static int try_all(const struct login_attempt *t, struct err *e)
 {
 	const struct cluster_conf *conf = t->cli->conf;

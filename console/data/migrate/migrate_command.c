@@ -138,7 +138,7 @@ static void catch_signals(void)
 	signal(SIGPIPE, SIG_IGN);
 }
 
-/* A message may quote the data. */
+/* Prints the error with control characters escaped, since the message may quote the data. */
 static int fail(struct cli *cli, const struct err *e)
 {
 	struct err shown = {.code = e->code};

@@ -280,7 +280,7 @@ static int watch(struct move *v, uint64_t ms, struct err *e)
 		for (size_t i = 0; rc == ERR_EXISTS && i < v->m.databases_n; i++) {
 			if (bookmark_read(&v->source, v->m.databases[i], &v->opposite[i], e))
 				return e->code;
-			/* A migration back has begun, and has checked for writes before its own. */
+			/* A migration back has begun; it has checked for such writes itself. */
 			if (is_returning(v, i))
 				return 0;
 		}

@@ -18,7 +18,7 @@ int move_acquire(struct move *v, struct err *e)
 
 	if (v->owns)
 		return 0;
-	/* A follower has no end of its own, and must outlast a cutover that waits and fails. */
+	/* A follower waits without a limit: it must outlast a cutover that waits and fails. */
 	if (claim_acquire(&v->m, &v->target, v->o->follows ? UINT64_MAX : wait_ms, e))
 		return e->code;
 	v->owns = true;

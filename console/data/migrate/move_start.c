@@ -146,7 +146,8 @@ static int check_unchanged(struct move *v, const struct subset *s, bool *ret_pro
 	}
 	int rc = writers_since(&earlier, &v->target, &left, e);
 	*ret_proven = rc == 0;
-	/* Accepting these changes must not also turn off the comparison that would find them. */
+	/* --force accepts these changes, but not with --cutover, where it would also turn off the
+	 * comparison that finds them. */
 	if (rc == ERR_EXISTS && (!v->o->forces || v->o->cuts_over)) {
 		struct err found = *e;
 		return err_set(

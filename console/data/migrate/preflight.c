@@ -126,7 +126,8 @@ static void check_space(struct preflight *p, const struct cluster_node *node)
 			      MIB(free_bytes), MIB(p->bytes));
 }
 
-/* Such a cluster would accept these tables with a warning, as ordinary ones. */
+/* Without mysql_compat, the cluster would accept sequences and system-versioned tables as ordinary
+ * tables, with only a warning. */
 static int check_without_compat(struct preflight *p, struct err *e)
 {
 	struct remote_rows rows;

@@ -304,7 +304,7 @@ static int check_defaults(struct preflight *p, struct err *e)
 	return 0;
 }
 
-/* A replica or Galera node gives this status to events from other servers, enabled or not. */
+/* A replica or Galera node shows events from other servers as neither ENABLED nor DISABLED. */
 static int check_foreign_events(struct preflight *p, const char *database, struct err *e)
 {
 	struct remote_rows events;

@@ -268,7 +268,7 @@ static int check_digest(struct preflight *p, const struct remote_rows *rows, siz
 		if (rc == 0 || !preflight_is_rejection(e))
 			return rc;
 		of_sample = e->detail.number;
-		/* MySQL cuts a sample without a mark at bytes that are not text. */
+		/* MySQL silently truncates a sample at the first bytes that are not text. */
 		has_sample = of_sample != SYNTAX_ERROR;
 	}
 	if (!has_sample && may_be_truncated(digest, remote_number(rows, i, DIGEST_LIMIT))) {

@@ -143,7 +143,7 @@ int preflight_trial(struct preflight *p, struct err *e)
 	if (start(p, &testbed, &side, e) == 0) {
 		rc = try_all(p, e);
 	} else {
-		/* A copy meets the same errors itself, but --check must not promise anything. */
+		/* A copy finds bad definitions itself, so this is an error only for --check. */
 		preflight_about(p, "this machine");
 		preflight_add(p, p->scope == PREFLIGHT_ALL ? FINDING_ERROR : FINDING_WARNING,
 			      "install droverd here, or run the command on a node's machine",

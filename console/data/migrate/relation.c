@@ -219,7 +219,7 @@ void relation_put_row(const struct relation *t, const struct slice *row, struct 
 	buf_put_text(b, ")");
 }
 
-/* Whether SQL reads it as one number, or with `exponent`, as one that has an exponent. */
+/* Whether the text is a single SQL number, with or without an exponent as `exponent` says. */
 static bool is_number(struct slice value, bool exponent)
 {
 	return value.n > 0 && number_length(value) == value.n && slice_has(value, "e") == exponent;
@@ -248,7 +248,8 @@ static struct slice json_token(struct slice text, size_t at)
 	return slice_of(rest.p, n);
 }
 
-/* MySQL's JSON parser can miss the last bits of such a number, unlike its SQL parser. */
+/* Whether the JSON has a number with an exponent or many digits. MySQL's JSON parser can get the
+ * last bits of those wrong, unlike its SQL parser. */
 static bool has_long_double(struct slice json)
 {
 	struct slice t;

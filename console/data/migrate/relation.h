@@ -53,14 +53,15 @@ void relation_free(struct relation *t);
 /* For values that go to another side than the one from which the relation was read. */
 void relation_set_target(struct relation *t, enum flavor target);
 
-/* The d of a DOUBLE(m,d), or -1. Only these digits count: the sides round them to other doubles. */
+/* The d of a DOUBLE(m,d), or -1. Only d decimals are significant, because the two sides may store
+ * the same digits as different doubles. */
 int relation_fixed_scale(const struct relation_column *c);
 
 /* These append SQL for a session that has selected the table's database. */
 
-/* An item of SELECT, for the column in its form. But for a string that FORM_TEXT cannot express, it
- * gives RELATION_LOSSY and the stored bytes. These are bytes that do not come back from Unicode,
- * and the error value of an ENUM that has the member ''. */
+/* Appends a SELECT item that returns the column in its field_form. For a string that FORM_TEXT
+ * cannot express, the item returns RELATION_LOSSY and then the stored bytes. That applies to text
+ * that a round trip through Unicode changes, and to the error value of an ENUM with a member ''. */
 #define RELATION_LOSSY "\xff"
 void relation_put_checked(const struct relation_column *c, enum flavor flavor, struct buf *b);
 /* INSERT INTO `t`(…) VALUES */

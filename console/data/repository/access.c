@@ -213,7 +213,7 @@ static int set_url(json_t *target, const char *given, bool s3, struct err *e)
 			       "the URL is empty; give a directory or s3://BUCKET/PREFIX");
 	buf_init(&url, 2 * PATH_MAX);
 	if (given[0] != '/' && given[strcspn(given, ":/")] != ':' && getcwd(cwd, sizeof cwd)) {
-		/* The nodes may be unable to pass through the current directory. */
+		/* Resolve "../" here: the nodes may lack access to the current directory. */
 		for (char *slash; strncmp(given, "../", 3) == 0 && (slash = strrchr(cwd, '/'));
 		     given += 3)
 			*slash = 0;

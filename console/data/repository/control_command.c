@@ -302,7 +302,7 @@ static int add_settings(const struct control_session *c, json_t *target, struct 
 		uint64_t ms = values && !cli_given(c->cli, flag) ? json_field_count(values, key)
 								 : cli_duration_ms(c->cli, flag);
 		bool off = !ms && strcmp(flag, "verify-every") == 0;
-		/* Elsewhere a number means seconds, but "--retain 30" would delete a month. */
+		/* Require a unit: "--retain 30" (seconds) would delete a month's backups. */
 		if (cli_given(c->cli, flag) && !off &&
 		    (ms < DURATION_MIN_MS || !strpbrk(text, "dhms")))
 			return err_set(e, ERR_INVALID,

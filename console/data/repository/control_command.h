@@ -5,8 +5,8 @@
 
 #include "console/cli/command.h"
 
-/* After a whole repository was restored: if the cluster has no backup, has it report that from now
- * on, and says so on stderr. */
+/* Call it after restoring a whole repository. If continuous backup is not enabled, this says so on
+ * stderr, and makes the cluster report it from now on. */
 void backup_control_restored(struct cli *cli);
 
 #endif

@@ -1,5 +1,5 @@
-/* Turns one time or position of a repository into a backup directory, as `drover backup DIR/` would
- * have written it then. Every byte of it has been authenticated.
+/* Downloads a repository's state at one time or log position into a backup directory, as `drover
+ * backup DIR/` would have written it then. Every byte is authenticated.
  *
  * Threads: one.
  */
@@ -21,8 +21,8 @@ struct download_options {
 	bool by_timestamp, allow_missing;
 };
 
-/* Says on stderr which time it is. The command must have ACCESS_FLAGS. ERR_REFUSED: there is no
- * backup, it does not cover `until`, or it is of another cluster or incarnation. */
+/* Prints the time of that state on stderr. The command must have ACCESS_FLAGS. ERR_REFUSED: there
+ * is no backup, it does not cover `until`, or it is of another cluster or incarnation. */
 int download_run(struct cli *cli, const struct download_options *o, struct err *e);
 
 #endif

@@ -168,7 +168,7 @@ static int columns_read(struct printer *p, struct err *e)
 	return 0;
 }
 
-/* Of column `i`. It may point into *p until the next one. */
+/* Reads the next value, of column `i`. The result may point into *p until the next call. */
 static int value_next(struct printer *p, uint32_t i, struct rd *values, struct value *ret_value,
 		      struct err *e)
 {

@@ -14,7 +14,7 @@ static bool is_quote(uint8_t byte)
 	return memchr("'\"`[", byte, 4) != NULL;
 }
 
-/* Strings are not changed. */
+/* Converts CR line ends to LF in a script that has no LF. Quoted strings are not changed. */
 static void end_old_lines(struct buf *text)
 {
 	struct slice s = buf_slice(text);

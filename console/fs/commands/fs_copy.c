@@ -110,7 +110,7 @@ static void begin(struct copy_work *w, struct cli *cli, unsigned flags)
 				  .progress = told,
 				  .problem = complained,
 				  .ctx = w};
-	/* A copy that is ended leaves no half files. */
+	/* Catch SIGTERM too, so that an interrupted copy can remove its incomplete files. */
 	cli_catch_end();
 }
 

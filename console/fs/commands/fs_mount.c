@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The directory of this program, in which drover-mount is too unless it is elsewhere in PATH. */
+/* Finds the executable `name`, such as drover-mount, in this program's directory. */
 static bool beside(const char *name, char *ret_path, size_t size)
 {
 	char self[PATH_MAX];

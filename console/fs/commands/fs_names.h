@@ -1,11 +1,11 @@
-/* Finds the files that have a piece in one of some chunks: walks through the whole file system,
- * since chunks do not know their files. Threads: one. */
+/* Finds the files that use certain chunks. This walks the whole file system, since chunks do not
+ * record which files use them. Threads: one. */
 #ifndef DROVER_CONSOLE_FS_COMMANDS_FS_NAMES_H
 #define DROVER_CONSOLE_FS_COMMANDS_FS_NAMES_H
 
 #include "console/fs/commands/fs_run.h"
 
-/* Called for each piece of each file; true: tell this file's name. */
+/* Called for each piece of each file. Returns true to have the file's names reported. */
 typedef bool fs_names_wanted(void *ctx, const struct fs_piece *piece);
 /* Called once for each name of such a file, after all its pieces. */
 typedef void fs_names_found(void *ctx, struct slice path);

@@ -24,7 +24,7 @@ int place_parse(const char *text, struct fs_place *ret_place, struct err *e);
 /* Takes the name of a whole file system: "docs", "docs:" or "docs:/". */
 int place_volume(const char *text, char ret_name[SQL_NAMESPACE_MAX], struct err *e);
 
-/* The last part, "" for the root, and what comes before it. */
+/* Return the path's last component ("" for the root), and the path of its parent. */
 const char *place_name(const struct fs_place *p);
 struct slice place_above(const struct fs_place *p);
 /* Goes down to an entry of the directory. ERR_INVALID: the path becomes too long. */

@@ -28,8 +28,8 @@ void fs_rows_end(struct fs_rows *r, bool failed);
 
 /* Appends a value as the table shows it, or as TSV has it. */
 void fs_row_put(struct buf *b, const json_t *row, const char *key, bool tsv);
-/* Sets a text that may have any bytes, as a file's name. If it is not UTF-8, the key and "_hex" has
- * its bytes too. */
+/* Sets row[key] to a string that may have any bytes, such as a file name. If it is not UTF-8, its
+ * bytes are also stored in hex, under the key with the suffix "_hex". */
 void fs_row_name(json_t *row, const char *key, struct slice name);
 /* "1.5K", as ls -h; "0" */
 void fs_size_text(uint64_t bytes, char *ret_text, size_t size);

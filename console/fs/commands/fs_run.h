@@ -64,19 +64,19 @@ int fs_run_info(struct fs_run *r, uint32_t flags, struct fs_info *ret_info, stru
 /* Fills *e with an errno, and what there is to say about it. */
 int fs_run_errno(struct err *e, int number, const char *hint);
 
-/* What is at this place. `follow`: a symbolic link at its end is followed, as it is if the path
- * ends with a slash. */
+/* Looks up the path. A symbolic link in its last component is followed if `follow` is set or the
+ * path ends with a slash. */
 int fs_run_find(struct fs_run *r, const struct fs_place *p, bool follow, struct fs_reply *ret_reply,
 		struct err *e);
-/* The same for the directory in which it is or would be. ENOTDIR. */
+/* Looks up the path's parent directory; the path itself need not exist. ENOTDIR. */
 int fs_run_above(struct fs_run *r, const struct fs_place *p, uint64_t *ret_ino, struct err *e);
 
-/* Reports a failure to "remove" or the like, perhaps "to" another place, which may be NULL. Returns
- * false if the command is to end. */
+/* Prints "cannot WHAT 'p' to 'to'" and the error; `what` is a verb such as "remove", and `to` may
+ * be NULL. Returns false if the command must end. */
 bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what,
 		   const struct fs_place *p, const struct fs_place *to);
-/* Parses and uses the file system of an argument; on failure tells it and returns false.
- * `directory`: the name of a file system alone is its root. */
+/* Parses an argument and selects its file system. On failure, prints the error and returns false.
+ * With `directory`, a file system's name alone is accepted and means its root. */
 bool fs_run_place(struct fs_run *r, const char *text, bool directory, struct fs_place *ret_place);
 
 /* "drwxr-xr-x" */

@@ -11,8 +11,8 @@
 
 #define FSTREE_PIECES_MAX 4096 /* in the operations that are added together */
 
-/* `errors`: one errno for each operation; NULL: they were perhaps not done, and the work ends.
- * `run` is NULL if it has ended already: then the item is only to be freed. */
+/* `errors`: one errno for each operation; NULL: their outcome is unknown, and the run fails. `run`
+ * is NULL if the run has already ended; then the callback must only free the item. */
 typedef void fstree_changed(struct fstree_run *run, void *item, const int *errors, unsigned n);
 
 struct fstree_request;

@@ -1,5 +1,5 @@
-/* What comes last: the names of files that have several, and the attributes of directories, whose
- * times change with each entry. Directories are opened anew, so that not all of them have to stay
+/* The last steps of fstree_get: creates hard links, and sets the attributes of directories, whose
+ * times change with each new entry. Directories are reopened, so that they need not all stay
  * open. */
 #include "console/fs/fstree/get_state.h"
 
@@ -167,7 +167,7 @@ void get_links_free(struct get *g)
 
 /* --- directories --- */
 
-/* Kept in get.directories, with the directory's path behind it. */
+/* An element of get.dirs, followed by the directory's path. */
 struct get_dir_attrs {
 	uint32_t mode, uid, gid;
 	uint32_t path_bytes; /* with its NUL */

@@ -239,13 +239,13 @@ uint64_t put_directory(struct put *p, const struct stat *st, const struct put_pl
 	op.ino = at->directory;
 	op.name = slice_str(at->name);
 	op.flags = FS_EXCLUSIVE;
-	/* With setgid, what is made in it would get its group, whatever the source has. */
+	/* Clear setgid, or new entries would inherit its group instead of keeping their own. */
 	op.mode &= ~(uint32_t)S_ISGID;
 	fstree_change(&p->batch, &op, 1, 0, made, item);
 	return ino;
 }
 
-/* Kept in put.directories, with the path behind it. */
+/* An element of put.dirs, followed by the directory's path. */
 struct put_dir_attrs {
 	uint64_t ino;
 	uint32_t mode, uid, gid;

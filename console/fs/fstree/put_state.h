@@ -1,8 +1,8 @@
-/* How a tree is put into a file system. put.c walks the sources, put_entry.c makes what they
- * become, put_file.c reads files, put_content.c stores what is in them, put_links.c knows the files
- * with several names. Private to console/fs/fstree.
+/* How a tree is put into a file system. put.c walks the sources, put_entry.c creates the
+ * destination's entries, put_file.c reads files, put_content.c stores their contents, and
+ * put_links.c tracks hard links. Private to console/fs/fstree.
  *
- * What is made in a directory that this run has made itself gets its name at once, in the same
+ * In a directory that this run has created, an entry gets its final name at once, in the same
  * request as its contents. Elsewhere it is made under a temporary name and renamed, so that it
  * replaces what was there. Files are read in the order of their directories and finished in any
  * order. Last come the hard links, and then the directories' own attributes, since their times

@@ -1,8 +1,8 @@
-/* What all work on trees of files has in common: what is under way, what went wrong, how far it is.
+/* The state that all operations on trees share: pending requests, errors and progress.
  *
- * Callbacks of the network post events; the thread that works takes them in fstree_receive, where
- * it also tells the progress. So everything else here needs no locks. Work that has to end early
- * does not wait for events under way: they are freed when they come.
+ * Network callbacks only post events. The calling thread handles them in fstree_receive, which also
+ * reports progress, so nothing else here needs locks. A run that ends early does not wait for
+ * pending events: they are freed when they arrive.
  */
 #ifndef DROVER_CONSOLE_FS_FSTREE_RUN_H
 #define DROVER_CONSOLE_FS_FSTREE_RUN_H
@@ -15,8 +15,8 @@ struct fstree_run;
 struct fstree_event {
 	struct fstree_event *next;
 	struct fstree_inbox *inbox;
-	/* Must free the event, or keep it. `run` is NULL if the work has ended. It only notes what
-	 * has come and starts what needs no waiting: it must not call fstree_receive. */
+	/* The handler, which must free or keep the event. `run` is NULL if the run has ended. It
+	 * may record results and start requests, but must not wait or call fstree_receive. */
 	void (*arrived)(struct fstree_event *event, struct fstree_run *run);
 };
 

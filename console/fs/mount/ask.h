@@ -54,7 +54,7 @@ void ask_reply(struct mount_request *a, void (*send)(struct mount_request *a));
 void ask_reply_entry(struct mount_request *a);
 void ask_reply_attr(struct mount_request *a);
 
-/* Attributes that are good for so many seconds. */
+/* Builds a reply with these attributes, which the kernel may cache for fresh_s seconds. */
 struct fuse_entry_param ask_entry_of(const struct fs_attr *attr, double fresh_s);
 /* For how many more seconds an answer to a request of that time may be used. */
 double ask_fresh_s(uint64_t asked_us);

@@ -55,8 +55,8 @@ static void answer_getattr(struct mount_request *a, int error, const struct fs_r
 		ask_fail(a, error);
 }
 
-/* The kernel names a descriptor when it is about to read at the end of the file, or seek there.
- * Unsaved appends may lie beyond the size that is known, if other hosts have appended too. */
+/* Saves pending appends, which may lie beyond the known size if other hosts have appended too.
+ * Called for a getattr with a handle, which the kernel sends before a read or seek at the end. */
 static void place_appends(struct handle *h)
 {
 	struct inode *i = h->inode;
@@ -163,7 +163,7 @@ static void apply(struct fs_attr *attr, const struct fs_op *op)
 		attr->mtime_ns = op->mtime_ns;
 }
 
-/* With the lock, which it gives back. The file is gone, and has no unsaved changes. */
+/* Sets attributes locally, for a `gone` file without unsaved changes. Releases the inode's lock. */
 static void set_here(struct mount_request *a)
 {
 	struct inode *i = a->inode;
@@ -290,7 +290,7 @@ static void answer_xattr(struct mount_request *a, int error, const struct fs_rep
 		fuse_reply_buf(a->req, (const char *)r->data.p, r->data.n);
 }
 
-/* The kernel asks for capabilities before each write. */
+/* Whether the file is known to have no capabilities xattr; the kernel asks before each write. */
 static bool has_none(struct inode *i)
 {
 	pthread_mutex_lock(&i->lock);

@@ -25,7 +25,7 @@ bool create_may_open(const struct opener *who, const struct fs_attr *attr)
 
 static void send_create(struct mount_request *a)
 {
-	/* The kernel subtracts the link that an unnamed file does not have. */
+	/* For O_TMPFILE the kernel decrements the link count, so report 1 instead of 0. */
 	if (a->op.verb == FS_MAKE_UNNAMED)
 		a->entry.attr.st_nlink = 1;
 	handle_open(a->req, a->inode, a->caller.flags, &a->entry);

@@ -1,13 +1,13 @@
-/* What this mount knows of directories. The kernel asks for the attributes of a directory and for
- * the name before each file that is created in it.
+/* The mount's cache of directories. Before it creates a file, the kernel requests the directory's
+ * attributes and looks up the name.
  *
- * Names that are being made: a file that a program has created here, and that the cluster is told
- * of with its first bytes. Every request on its name has to find it here.
+ * Deferred creations: files that a program has created here, and that reach the cluster only with
+ * their first bytes. Every request for such a name must find the file in this cache.
  *
- * Whole directories: of one that this mount has made or listed it knows all names, and keeps count
- * of its own changes. Of others in which it has changed something it knows the attributes. A
- * directory's generation rises by one with each change, and answers tell it: as long as all
- * generations were caused by this mount, nobody else has changed the directory.
+ * Directories: for one that this mount has created or listed, the cache has all names; for others
+ * that it has changed, only the attributes. Each change raises a directory's generation by one, and
+ * responses include it. The mount counts its own changes: as long as they account for every
+ * generation, nobody else has changed the directory.
  *
  * Bounds: DIRS_MAX directories of at most DIRS_NAMES_MAX names (as hashes); the least
  * recently used one goes first.

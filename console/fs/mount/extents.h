@@ -46,7 +46,7 @@ struct bunch {
 
 /* Empty, to be filled. NULL: no memory. */
 struct bunch *bunch_new(struct mount *m, uint32_t room_bytes);
-/* Bytes that the metadata have, too: at most FS_INLINE_MAX. p NULL: the caller fills them in. */
+/* A BUNCH_INLINE bunch of at most FS_INLINE_MAX bytes. p NULL: the caller fills them in. */
 struct bunch *bunch_here(struct mount *m, const void *p, uint32_t n);
 struct bunch *bunch_ref(struct bunch *b);
 void bunch_unref(struct bunch *b);

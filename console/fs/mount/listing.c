@@ -286,7 +286,7 @@ static void answer(struct dir_listing *l, const char *buffer, size_t n, int erro
 		fuse_reply_buf(req, buffer, n);
 }
 
-/* Answers the kernel, or asks for the page that it takes. */
+/* Answers the kernel's readdir, or first requests the page that the answer needs. */
 static void serve(struct dir_listing *l)
 {
 	char *buffer = malloc(l->size);
@@ -362,8 +362,8 @@ static void answer_opendir(struct mount_request *a, int error, const struct fs_r
 		unref(l);
 }
 
-/* A directory that another host has replaced would look empty, and only now can the kernel still
- * resolve its path again. */
+/* Checks that the directory still exists: one that another host has replaced would look empty. The
+ * open is the last point at which ESTALE makes the kernel resolve the path again. */
 static void op_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount_request *a = ask_new(req, answer_opendir);

@@ -143,7 +143,7 @@ static void end_mapping(struct inode *i, int error, struct inode_waiter **ready)
 	}
 }
 
-/* A map that was asked for one reading serves all that wait. */
+/* Handles the reply to FS_MAP, for all waiting reads and not only the one that requested it. */
 static void mapped(void *ctx, int status, const struct fs_reply *replies, size_t n,
 		   const struct err *why)
 {
@@ -164,7 +164,7 @@ static void mapped(void *ctx, int status, const struct fs_reply *replies, size_t
 	inode_put(i);
 }
 
-/* Where to begin, so that the answer has what is wanted, and joins what is known. */
+/* The start offset for an FS_MAP that covers the read and, if possible, adjoins the known range. */
 static uint64_t map_from(struct inode *i, uint64_t offset)
 {
 	if (i->extents.n > MAP_EXTENTS_MAX) {

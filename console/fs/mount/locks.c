@@ -120,7 +120,7 @@ static void give_up(struct mount_lock *k, int error)
 		answer(k);
 }
 
-/* What others have changed under the lock has to be seen. */
+/* After a lock is granted, drops stale pages, so that changes by earlier holders are visible. */
 static void revalidate(struct inode_waiter *w)
 {
 	struct mount_lock *k = (struct mount_lock *)w;
@@ -267,7 +267,7 @@ static void send(struct mount_lock *k)
 		sent(k, rc, &(struct fs_reply){0}, 0, &e);
 }
 
-/* Writes that were made under a lock and lost are an error of the unlock, which happens anyway. */
+/* If the save has failed, an unlock is still sent, but returns the save's error. */
 static void flushed(struct inode_waiter *w)
 {
 	struct mount_lock *k = (struct mount_lock *)w;

@@ -1,12 +1,12 @@
 /* Locks of flock(2) and fcntl(2), which the cluster keeps for this session.
  *
- * Everything unsaved of the file is saved before a lock is taken or released, and once a lock is
- * had, what the kernel has cached of the file is dropped if others have changed it. So programs on
- * several hosts can share a file under locks.
+ * A file's changes are saved before a lock is taken or released. Once a lock is granted, the
+ * kernel's cached pages are dropped if others have changed the file. So programs on several hosts
+ * can share a file under locks.
  *
- * Who has to wait asks again and again, at first every LOCKS_RETRY_MS, and at once when this mount
- * has released a lock of the same file; a signal ends the wait. The kernel reports the last close
- * of a file only after close has returned, so even a request that does not wait is tried twice.
+ * A blocked request is retried, at first every LOCKS_RETRY_MS, and at once when this mount has
+ * released a lock of the same file; a signal ends the wait. The kernel reports the last close of a
+ * file only after close has returned, so even a request that does not wait is tried twice.
  *
  * When the session ends, the cluster gives its locks to others. From then on a handle that held one
  * gives EIO, and so does every handle that was open for writing on that file.

@@ -62,7 +62,7 @@ static void print_help(void)
 	     "See drover-mount(8) for details and for /etc/fstab.");
 }
 
-/* Becomes the child. The parent waits for one line: nothing if all is well. */
+/* Forks; only the child returns. The parent waits for its error message, or for an empty line. */
 static int leave_parent(void)
 {
 	int ends[2];

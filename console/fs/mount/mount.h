@@ -23,7 +23,7 @@
  *
  * Locks, in the order in which they may be taken: an inode's, that of the table of inodes; those of
  * budget, directories, lookups and pages are last and held for a moment only. No request is
- * answered and no parked one let go with a lock that handlers need, except an inode's.
+ * answered or resumed while a lock that handlers need is held, except an inode's.
  */
 #ifndef DROVER_CONSOLE_FS_MOUNT_MOUNT_H
 #define DROVER_CONSOLE_FS_MOUNT_MOUNT_H

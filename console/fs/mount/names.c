@@ -1,6 +1,6 @@
 /* Operations on names, other than lookup and create: mkdir, unlink, rename …
  *
- * Each request also asks what its directories are afterwards (dirs.h). */
+ * Each request also fetches the new attributes of the directories that it changes (dirs.h). */
 #include "console/fs/mount/operations.h"
 
 #include "console/fs/mount/ask.h"
@@ -142,8 +142,8 @@ static void op_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t to, const char *n
 
 /* --- removing --- */
 
-/* Prepares for a name to go or to move, and returns FS_HELD if its file is open here, or may be.
- * The kernel has just looked it up, unless it is a directory. */
+/* Prepares to remove or rename a name, and returns FS_HELD if its file is or may be open here. The
+ * kernel has just looked the name up, unless it is a directory. */
 static unsigned prepare(struct mount_request *a, uint64_t parent, const char *name)
 {
 	struct mount *m = a->mount;

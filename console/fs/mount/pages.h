@@ -10,8 +10,8 @@
  * for any. So the size is set by storing the file's last byte in the cache, which extends the file.
  *
  * Dropping writes back pages that were changed through mmap, and waits for reads of the file, so it
- * needs the mount to answer requests. It therefore has a thread of its own. That works in order,
- * so a byte is never stored after a later drop, even if reading it takes long.
+ * needs the mount to answer requests. It therefore has its own thread, which works in order, so a
+ * byte is never stored after a later drop, even if reading it takes long.
  *
  * Threads: any, with the inode's lock.
  */

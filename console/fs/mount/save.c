@@ -69,7 +69,7 @@ static void fail(struct inode *i, int error, const char *why, struct inode_waite
 	dirs_made(i->mount, i);
 	i->saved = i->wanted = i->changes;
 	i->errors++; /* invalidates the requests in flight */
-	/* Later calls report it, when a restore may have brought the file system back. */
+	/* Not ENODEV: when a later call reports this, the file system may have been restored. */
 	i->error = error == ENODEV ? EIO : error;
 	if (error == ENOSPC || error == EDQUOT)
 		i->mount->lacks_space = true;

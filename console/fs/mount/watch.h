@@ -6,7 +6,7 @@
 
 #include "console/fs/mount/mount.h"
 
-/* Sets m->upgraded before it returns, if the cluster is. */
+/* Starts the thread. If the cluster is already upgraded, sets m->upgraded before it returns. */
 int watch_start(struct mount *m, struct err *e);
 
 #endif

@@ -14,7 +14,7 @@
 #define BINLOG_CHARSETS_MAX 64
 
 struct binlog_charsets {
-	/* For each byte, the code point that `prefix` and it stand for, or BINLOG_NO_CHARACTER. */
+	/* Sets ret_page[b] to the code point of `prefix` + byte b, or to BINLOG_NO_CHARACTER. */
 	int (*fetch)(void *ctx, const char *charset, struct slice prefix, uint32_t ret_page[256],
 		     struct err *e);
 	void *ctx;

@@ -145,7 +145,7 @@ static bool remove_checksum(struct slice bytes, struct rd *body)
 	return rd_u32(&sum) == crc32_z(0, bytes.p, bytes.n - CHECKSUM_BYTES);
 }
 
-/* It ends with the file's checksum algorithm and space for a checksum. */
+/* Reads a format description, which ends with the checksum algorithm and space for a checksum. */
 static bool read_format(struct binlog_events *s, struct binlog_event *v)
 {
 	if (rd_u16(&v->body) != FORMAT_VERSION || rd_left(&v->body) <= CHECKSUM_BYTES)

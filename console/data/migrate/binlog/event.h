@@ -62,7 +62,7 @@ struct binlog_event {
 
 /* All zero at first. */
 struct binlog_events {
-	struct slice input; /* one event as the server sent it; set it when there is no next one */
+	struct slice input; /* one raw event; set it when binlog_events_next() has returned 0 */
 	/* Around the last event, or the compressed transaction that it is in. */
 	struct position before, after;
 	bool checksums; /* false until a connection has sent its first format description */

@@ -26,7 +26,7 @@ void binlog_rows_done(struct binlog_rows *r)
 	buf_done(&r->inflated_value);
 }
 
-/* The type of an insert in the same format, or 0. */
+/* Returns the event type of an insert in the same row format as `type`; 0: not a row event. */
 static unsigned format_of(unsigned type)
 {
 	static const unsigned formats[] = {BINLOG_ROWS_V1, BINLOG_ROWS_V2,

@@ -193,7 +193,7 @@ static enum binlog_effect of_alter_table(struct binlog_scan *s, struct object ta
 	return change_of(table);
 }
 
-/* The tables of its query are in the default database, which need not be the view's. */
+/* Unqualified tables in a view's query are in the default database, which may not be the view's. */
 static enum binlog_effect of_view(struct binlog_scan *s, struct object view)
 {
 	while (view.ours && s->q->database.n && !is_ours(s, s->q->database) &&
