@@ -5,8 +5,7 @@
 
 #include "console/cli/cli.h"
 #include "console/client/libmariadb.h"
-#include "console/client/mysql_link.h"
-#include "console/testing/check/http_writer.h"
+#include "console/client/sql_connection.h"
 
 #include <poll.h>
 #include <pthread.h>
@@ -44,29 +43,24 @@ static atomic_bool cut;
 
 struct writer {
 	enum way way;
-	struct http_writer http;
+	struct sql_connection connection; /* native or HTTP */
 	struct mysql_address address;
 	struct mysql_link mysql;
 	struct client *client;
-	struct caller *caller;
 	unsigned chance;
 	pthread_t thread;
 };
 
-static int write_native(struct writer *w, const char *sql)
+static int write_request(struct writer *w, const char *sql, uint32_t timeout_ms)
 {
 	struct client_statement statement = {.text = slice_str(sql)};
 	struct client_request r = {.mode = SQL_WRITE,
-				   .timeout_ms = REQUEST_MS,
+				   .timeout_ms = timeout_ms,
 				   .statements = &statement,
 				   .statements_n = 1};
 	struct sql_answer answer;
-	struct buf body;
 
-	buf_init(&body, 65536);
-	int rc = client_wait(w->caller, &r, &body, &answer, NULL);
-	buf_done(&body);
-	return rc;
+	return sql_connection_run(&w->connection, &r, &answer, &(struct err){0});
 }
 
 /* The library's timeouts are whole seconds, so this waits for the response itself. */
@@ -103,9 +97,9 @@ static int write_row(struct writer *w, unsigned id, uint32_t wait_ms)
 
 	snprintf(sql, sizeof sql, "INSERT INTO told VALUES(%u)", id);
 	if (w->way == BY_RPC)
-		return write_native(w, sql);
+		return write_request(w, sql, REQUEST_MS);
 	if (w->way == BY_HTTP)
-		return http_writer_run(&w->http, sql, wait_ms);
+		return write_request(w, sql, wait_ms);
 	if (w->way == BY_MYSQL)
 		return write_mysql(w, sql, wait_ms);
 	/* Nothing can have been committed before COMMIT is sent. */
@@ -149,14 +143,16 @@ static int make_writers(struct bench *b, struct writer *writers)
 		unsigned port = conf_address_port(n->peer);
 		w->way = i / BENCH_NODES % WAYS;
 		w->chance = i + 1;
-		w->http.port = (uint16_t)(port + 2);
+		sql_connection_init(&w->connection, &(struct sql_connection_options){0});
+		if (w->way == BY_HTTP)
+			sql_connection_open_loopback(&w->connection, (uint16_t)(port + 2));
 		snprintf(url, sizeof url, "mysql://root@127.0.0.1:%u?ssl-mode=DISABLED", port + 3);
 		rc = mysql_address_parse(&w->address, &(struct connect_options){.address = url},
 					 &b->err);
 		if (w->way == BY_RPC && !rc)
 			rc = client_new(&w->client, &o, &b->err);
 		if (w->way == BY_RPC && !rc)
-			rc = caller_new(&w->caller, w->client, &b->err);
+			rc = sql_connection_open_native(&w->connection, w->client, &b->err);
 	}
 	return rc;
 }
@@ -164,9 +160,8 @@ static int make_writers(struct bench *b, struct writer *writers)
 static void free_writers(struct writer *writers)
 {
 	for (unsigned i = 0; i < WRITERS; i++) {
-		http_writer_disconnect(&writers[i].http);
+		sql_connection_done(&writers[i].connection);
 		mysql_link_close(&writers[i].mysql);
-		caller_free(writers[i].caller);
 		client_free(writers[i].client);
 	}
 }

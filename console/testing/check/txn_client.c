@@ -1,7 +1,7 @@
 #include "console/testing/check/txn_client.h"
 
 #include "console/client/libmariadb.h"
-#include "console/client/mysql_link.h"
+#include "console/client/sql_connection.h"
 
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -32,7 +32,7 @@ struct statement {
 struct txn_client {
 	struct txn_workload *workload;
 	struct prng *random;
-	struct mysql_link link;
+	struct sql_connection connection;
 	uint32_t number, next_node;
 	bool autocommit;     /* the generated transaction is one statement, without BEGIN */
 	uint32_t must_see;   /* if that is a read: an acknowledged value of its list, or 0 */
@@ -51,6 +51,20 @@ const char *txn_client_kind_name(enum txn_kind kind)
 	return names[kind];
 }
 
+static bool is_session_reader(const struct txn_client *c)
+{
+	return c->workload->kind == TXN_AUTOCOMMIT && c->number >= TXN_WRITERS && c->number % 2;
+}
+
+/* `main` is in group 1. A session reader selects another database than the one that it reads, so
+ * that the proxy may serve it from another node than the writers. */
+static const char *database(const struct txn_client *c)
+{
+	if (c->workload->kind == TXN_AUTOCOMMIT && !is_session_reader(c))
+		return "main";
+	return c->workload->kind == TXN_PREDICATE ? "check_predicate" : "check_append";
+}
+
 int txn_client_new(struct txn_client **ret_client, struct txn_workload *w, uint32_t number,
 		   struct prng *random, struct err *e)
 {
@@ -64,6 +78,9 @@ int txn_client_new(struct txn_client **ret_client, struct txn_workload *w, uint3
 	c->workload = w;
 	c->random = random;
 	c->number = c->next_node = number;
+	sql_connection_init(&c->connection,
+			    &(struct sql_connection_options){.timeout_ms = w->options->timeout_ms,
+							     .database = database(c)});
 	*ret_client = c;
 	return 0;
 }
@@ -71,7 +88,7 @@ int txn_client_new(struct txn_client **ret_client, struct txn_workload *w, uint3
 void txn_client_free(struct txn_client *c)
 {
 	if (c)
-		mysql_link_close(&c->link);
+		sql_connection_done(&c->connection);
 	free(c);
 }
 
@@ -166,11 +183,6 @@ static struct history_call call_of(const struct txn_client *c)
 	return (struct history_call){.op = HISTORY_TXN, .micros = c->steps, .micros_n = c->steps_n};
 }
 
-static bool is_session_reader(const struct txn_client *c)
-{
-	return c->workload->kind == TXN_AUTOCOMMIT && c->number >= TXN_WRITERS && c->number % 2;
-}
-
 static void draw_autocommit(struct txn_client *c, struct history_call *ret_call)
 {
 	uint64_t latest = atomic_load(&c->workload->acknowledged);
@@ -219,18 +231,31 @@ bool txn_client_last(struct txn_client *c, uint32_t n, struct history_call *ret_
 
 /* --- running them --- */
 
-static int run(struct txn_client *c, const char *sql, struct err *e)
+/* Sends BEGIN, COMMIT or ROLLBACK. */
+static int run_step(struct txn_client *c, enum sql_step step, struct err *e)
 {
-	return mysql_run(&c->link, slice_str(sql), e);
+	const struct client_request r = {.step = step, .timeout_ms = UINT32_MAX};
+
+	return sql_connection_run(&c->connection, &r, &(struct sql_answer){0}, e);
 }
 
-/* `main` is in group 1. A session reader selects another database than the one that it reads, so
- * that the proxy may serve it from another node than the writers. */
-static const char *database(const struct txn_client *c)
+/* Runs a query, or without ret_rows a write. `namespace` is selected first, unless it is NULL. */
+static int run(struct txn_client *c, const char *namespace, const char *sql,
+	       struct sql_result *ret_rows, struct err *e)
 {
-	if (c->workload->kind == TXN_AUTOCOMMIT && !is_session_reader(c))
-		return "main";
-	return c->workload->kind == TXN_PREDICATE ? "check_predicate" : "check_append";
+	const struct client_statement statement = {.text = slice_str(sql)};
+	const struct client_request r = {.namespace = namespace,
+					 .mode = ret_rows ? SQL_READ : SQL_WRITE,
+					 .step = c->autocommit ? SQL_STEP_NONE : SQL_STEP_NEXT,
+					 .timeout_ms = UINT32_MAX,
+					 .statements = &statement,
+					 .statements_n = 1};
+	struct sql_answer answer;
+	int rc = sql_connection_run(&c->connection, &r, &answer, e);
+
+	if (!rc && ret_rows && !sql_first_rows(&answer, ret_rows))
+		rc = err_set(e, ERR_PROTOCOL, "%s returned no result", sql);
+	return rc;
 }
 
 static int connect_next(struct txn_client *c, struct err *e)
@@ -241,26 +266,17 @@ static int connect_next(struct txn_client *c, struct err *e)
 		[HISTORY_SERIALIZABLE] = "SERIALIZABLE",
 	};
 	const struct workload_options *o = c->workload->options;
-	char sql[100];
-	bool missing;
-	const struct connect_options node = {.address = o->mysql[c->next_node++ % o->mysql_n],
-					     .timeout_ms = o->timeout_ms};
-	int rc = mysql_link_open(&c->link, &node, database(c), &missing, e);
+	char isolation[100], reads[100];
+	const char *setup[] = {isolation, "SET innodb_snapshot_isolation = ON",
+			       o->proxy ? reads : NULL, NULL};
 
-	snprintf(sql, sizeof sql, "SET SESSION TRANSACTION ISOLATION LEVEL %s",
+	snprintf(isolation, sizeof isolation, "SET SESSION TRANSACTION ISOLATION LEVEL %s",
 		 levels[o->isolation]);
-	if (!rc)
-		rc = run(c, sql, e);
-	if (!rc)
-		rc = run(c, "SET innodb_snapshot_isolation = ON", e);
-	snprintf(sql, sizeof sql,
+	snprintf(reads, sizeof reads,
 		 "SET innodb_lock_wait_timeout = 2, drover_read_consistency = '%s'",
 		 is_session_reader(c) ? "session" : "linearizable");
-	if (!rc && o->proxy)
-		rc = run(c, sql, e);
-	if (rc)
-		mysql_link_close(&c->link);
-	return rc;
+	return sql_connection_open_mysql(&c->connection, o->mysql[c->next_node++ % o->mysql_n],
+					 setup, e);
 }
 
 int txn_client_setup(struct txn_client *c, struct err *e)
@@ -272,26 +288,36 @@ int txn_client_setup(struct txn_client *c, struct err *e)
 
 	snprintf(sql, sizeof sql, "CREATE DATABASE IF NOT EXISTS %s", database(c));
 	if (!rc)
-		rc = run(c, sql, e);
+		rc = run(c, NULL, sql, NULL, e);
 	if (!rc)
-		rc = mysql_choose(&c->link, database(c), e);
-	if (!rc)
-		rc = run(c, table, e);
+		rc = run(c, database(c), table, NULL, e);
 	if (rc)
-		mysql_link_close(&c->link);
+		sql_connection_close(&c->connection);
 	return rc;
 }
 
-/* Returns false if the row does not match the query, came before, or is not a list. */
-static bool take_list(struct txn_client *c, const struct statement *s, char **row)
+/* Returns false if the next value is NULL or does not fit. */
+static bool take_text(struct sql_result *rows, char *ret_text, size_t size)
 {
-	if (!row[0] || !row[1])
+	struct value v = value_get(&rows->values);
+
+	if (v.type != VALUE_TEXT || v.s.n >= size)
 		return false;
-	int64_t step = s->first + atoll(row[0]) - c->steps[s->first].key.i;
+	snprintf(ret_text, size, "%.*s", (int)v.s.n, (const char *)v.s.p);
+	return true;
+}
+
+/* Returns false if the row does not match the query, came before, or is not a list. */
+static bool take_list(struct txn_client *c, const struct statement *s, struct sql_result *rows)
+{
+	char key[24], list[LIST_MAX * 12], *at = list;
+
+	if (!take_text(rows, key, sizeof key) || !take_text(rows, list, sizeof list))
+		return false;
+	int64_t step = s->first + atoll(key) - c->steps[s->first].key.i;
 	if (step < s->first || step >= s->end || c->steps[step].list)
 		return false;
 	struct history_micro *m = &c->steps[step];
-	char *at = row[1];
 	m->list = c->lists[step];
 	while (*at && m->list_n < LIST_MAX)
 		c->lists[step][m->list_n++] = history_int(strtoll(at, &at, 10));
@@ -301,34 +327,32 @@ static bool take_list(struct txn_client *c, const struct statement *s, char **ro
 /* ERR_EXISTS: a conditional insert did nothing, so the recorded steps must not commit. */
 static int run_statement(struct txn_client *c, const struct statement *s, struct err *e)
 {
-	unsigned long *lengths;
-	void *result;
-	char **row;
-	int rc = s->kind == SELECT ? 0 : run(c, s->sql, e);
+	struct sql_result rows;
+	char count[24];
+	int rc = run(c, NULL, s->sql, s->kind == SELECT ? &rows : NULL, e);
 
 	if (rc || s->kind == UPSERT)
 		return rc;
-	rc = mysql_ask(&c->link, slice_str(s->kind == SELECT ? s->sql : "SELECT ROW_COUNT()"),
-		       &result, e);
-	if (rc)
-		return rc;
-	while (!rc && !(rc = mysql_next(&c->link, result, &row, &lengths, e)) && row) {
-		if (s->kind == INSERT_IF_EMPTY && (!row[0] || atoi(row[0]) != 1))
+	if (s->kind == INSERT_IF_EMPTY) {
+		rc = run(c, NULL, "SELECT ROW_COUNT()", &rows, e);
+		if (!rc && (!take_text(&rows, count, sizeof count) || atoi(count) != 1))
 			rc = err_set(e, ERR_EXISTS, "the group is not empty");
-		if (s->kind == SELECT && !take_list(c, s, row))
-			rc = err_set(e, ERR_PROTOCOL, "%s returned an impossible row", s->sql);
+		return rc;
 	}
-	maria.free_result(result);
-	return rc;
+	for (uint64_t i = 0; i < rows.rows_n; i++) {
+		if (!take_list(c, s, &rows))
+			return err_set(e, ERR_PROTOCOL, "%s returned an impossible row", s->sql);
+	}
+	return 0;
 }
 
 /* Runs everything but COMMIT. */
 static int run_statements(struct txn_client *c, struct history *h, struct err *e)
 {
-	int rc = c->link.connection ? 0 : connect_next(c, e);
+	int rc = c->connection.is_open ? 0 : connect_next(c, e);
 
 	if (!rc && !c->autocommit)
-		rc = run(c, "BEGIN", e);
+		rc = run_step(c, SQL_STEP_FIRST, e);
 	for (uint32_t i = 0; i < c->statements_n && !rc; i++) {
 		struct history_counts now;
 		history_counts(h, &now);
@@ -342,25 +366,26 @@ static int run_at_node(struct txn_client *c, struct history *h, struct err *e)
 {
 	int rc = run_statements(c, h, e);
 
-	if (rc && c->link.number == ER_PARSE_ERROR)
+	if (rc && c->connection.mysql.link.number == ER_PARSE_ERROR)
 		rc = e->code = ERR_UNSUPPORTED;
 	if (!rc) {
-		rc = run(c, "COMMIT", e);
+		rc = run_step(c, SQL_STEP_COMMIT, e);
 		if (rc && rc != ERR_CONFLICT)
 			rc = e->code = ERR_UNKNOWN_OUTCOME;
 	}
 	/* A failed transaction must end here: the next BEGIN would commit it. */
-	bool contention = rc == ERR_CONFLICT || rc == ERR_BUSY || rc == ERR_EXISTS;
-	bool ended = !rc || (contention && run(c, "ROLLBACK", NULL) == 0);
+	bool contention =
+		rc == ERR_CONFLICT || rc == ERR_BUSY || rc == ERR_TIMEOUT || rc == ERR_EXISTS;
+	bool ended = !rc || (contention && run_step(c, SQL_STEP_ROLLBACK, &(struct err){0}) == 0);
 	if (!ended || prng_chance(c->random, RECONNECT_PERCENT))
-		mysql_link_close(&c->link);
+		sql_connection_close(&c->connection);
 	return rc;
 }
 
 /* Turns an error that a proxy must never return into ERR_UNSUPPORTED, which ends the run. */
 static int classify(struct txn_client *c, int rc, bool commits, struct err *e)
 {
-	unsigned number = c->link.number;
+	unsigned number = c->connection.mysql.link.number;
 
 	if (!rc || !number || rc == ERR_CONFLICT || number == ER_LOCK_WAIT ||
 	    number == ER_NO_QUORUM || number == ER_TIMEOUT)
@@ -394,7 +419,7 @@ static int run_autocommit(struct txn_client *c, struct history *h, struct err *e
 
 static int roll_back(struct txn_client *c, struct err *e)
 {
-	int rc = classify(c, run(c, "ROLLBACK", e), false, e);
+	int rc = classify(c, run_step(c, SQL_STEP_ROLLBACK, e), false, e);
 
 	c->must_roll_back = rc != 0;
 	return rc;
@@ -407,7 +432,7 @@ static int run_at_proxy(struct txn_client *c, struct history *h, struct err *e)
 	if (!rc)
 		rc = classify(c, run_statements(c, h, e), false, e);
 	if (!rc)
-		rc = classify(c, run(c, "COMMIT", e), true, e);
+		rc = classify(c, run_step(c, SQL_STEP_COMMIT, e), true, e);
 	if (!rc || rc == ERR_PROTOCOL || rc == ERR_UNSUPPORTED) {
 		c->must_roll_back = rc != 0;
 		return rc;
@@ -418,7 +443,7 @@ static int run_at_proxy(struct txn_client *c, struct history *h, struct err *e)
 int txn_client_run(struct txn_client *c, struct history *h, struct history_result *ret_result,
 		   struct err *e)
 {
-	c->link.number = 0;
+	c->connection.mysql.link.number = 0;
 	int rc = c->autocommit		       ? run_autocommit(c, h, e)
 		 : c->workload->options->proxy ? run_at_proxy(c, h, e)
 					       : run_at_node(c, h, e);

@@ -1,7 +1,7 @@
 #include "console/testing/check/workload.h"
 
 #include "common/clock.h"
-#include "console/testing/check/http_writer.h"
+#include "console/client/sql_connection.h"
 #include "console/testing/check/txn_client.h"
 #include "console/testing/check/workload_op.h"
 
@@ -23,24 +23,22 @@
 #define SETUP_MS 60000
 #define SLICE_MS 20	   /* maximum delay before a pausing process notices workloads_stop */
 #define FAILED_PAUSE_MS 10 /* after a request that failed at once */
-#define ANSWER_MAX (1u << 20)
-#define HTTP_MS 15000 /* by then a node has reported the outcome of a request */
+#define HTTP_MS 15000	   /* by then a node has reported the outcome of a request */
 
 struct workload;
 
 struct process {
 	struct workload *workload;
 	uint32_t number;
-	struct caller *caller;
-	struct http_writer http; /* port 0: all requests go through the caller */
-	struct txn_client *txn;	 /* with an isolation level, instead of those two */
+	struct sql_connection native;
+	struct sql_connection http; /* if it is open, it adds the values of a set */
+	struct txn_client *txn;	    /* with an isolation level, instead of those two */
 	struct workload_memory memory;
 	pthread_t thread;
 	bool running;
 	/* The request in progress: */
 	struct workload_op op;
 	struct workload_result result;
-	struct buf body;
 };
 
 struct workload {
@@ -138,8 +136,11 @@ static enum history_outcome add_over_http(struct process *p)
 
 	snprintf(sql, sizeof sql, "INSERT INTO %s.members(k, v) VALUES(%" PRId64 ", %" PRId64 ")",
 		 p->op.namespace, v[0].i, v[1].i);
+	const struct client_statement statement = {.text = slice_str(sql)};
+	const struct client_request r = {
+		.timeout_ms = HTTP_MS, .statements = &statement, .statements_n = 1};
 	p->result.result = (struct history_result){0};
-	int status = http_writer_run(&p->http, sql, HTTP_MS);
+	int status = sql_connection_run(&p->http, &r, &(struct sql_answer){0}, &(struct err){0});
 	return status == 0		       ? HISTORY_OK
 	       : status == ERR_UNKNOWN_OUTCOME ? HISTORY_UNKNOWN
 					       : HISTORY_FAIL;
@@ -156,9 +157,8 @@ static enum history_outcome ask(struct process *p)
 				   .statements_n = p->op.statements_n,
 				   .max_rows = WORKLOAD_ROWS_MAX};
 	struct sql_answer answer;
+	int status = sql_connection_run(&p->native, &r, &answer, &(struct err){0});
 
-	buf_clear(&p->body);
-	int status = client_wait(p->caller, &r, &p->body, &answer, NULL);
 	return outcome_of(p, status, &answer);
 }
 
@@ -183,7 +183,7 @@ static int do_op(struct process *p, enum history_outcome *ret_outcome, struct er
 	struct workload *w = p->workload;
 
 	/* The caller's session does not know what was added over HTTP. */
-	if (p->http.port && p->op.level == SQL_SESSION) {
+	if (p->http.is_open && p->op.level == SQL_SESSION) {
 		p->op.level = SQL_LINEARIZABLE;
 		p->op.call.level = HISTORY_LINEARIZABLE;
 	}
@@ -193,7 +193,7 @@ static int do_op(struct process *p, enum history_outcome *ret_outcome, struct er
 	atomic_fetch_add(&w->open, 1);
 	if (p->txn)
 		*ret_outcome = transact(p);
-	else if (p->http.port && p->op.call.op == HISTORY_ADD)
+	else if (p->http.is_open && p->op.call.op == HISTORY_ADD)
 		*ret_outcome = add_over_http(p);
 	else
 		*ret_outcome = ask(p);
@@ -322,21 +322,23 @@ static int make_processes(struct workloads *ws, unsigned index, struct err *e)
 		p->number = i;
 		p->memory.random.state =
 			ws->o.seed * UINT64_C(0x9e3779b97f4a7c15) + (uint64_t)index * 1000003 + i;
-		buf_init(&p->body, ANSWER_MAX);
+		sql_connection_init(&p->native, &(struct sql_connection_options){0});
+		sql_connection_init(&p->http, &(struct sql_connection_options){0});
 		w->processes_n++;
 		if (ws->o.isolation)
 			rc = txn_client_new(&p->txn, &w->txn, i, &p->memory.random, e);
 		else
-			rc = caller_new(&p->caller, ws->clients[i % ws->clients_n], e);
+			rc = sql_connection_open_native(&p->native, ws->clients[i % ws->clients_n],
+							e);
 		if (w->kind == HISTORY_SET && ws->o.http_n)
-			p->http.port = ws->o.http[i % ws->o.http_n];
+			sql_connection_open_loopback(&p->http, ws->o.http[i % ws->o.http_n]);
 	}
 	return rc;
 }
 
 /* Repeats a statement until it succeeds. It must be safe to run twice. */
-static int insist(struct caller *k, const char *namespace, const char *sql, uint64_t deadline_ms,
-		  struct err *e)
+static int insist(struct sql_connection *c, const char *namespace, const char *sql,
+		  uint64_t deadline_ms, struct err *e)
 {
 	struct client_statement st = {.text = slice_str(sql)};
 	struct client_request r = {.namespace = namespace,
@@ -344,24 +346,16 @@ static int insist(struct caller *k, const char *namespace, const char *sql, uint
 				   .statements = &st,
 				   .statements_n = 1};
 	struct sql_answer answer;
-	struct buf body;
 	int rc;
 
-	buf_init(&body, ANSWER_MAX);
-	for (;;) {
-		buf_clear(&body);
-		rc = client_wait(k, &r, &body, &answer, e);
-		if (rc == 0 || clock_mono_ms() >= deadline_ms)
-			break;
+	while ((rc = sql_connection_run(c, &r, &answer, e)) && clock_mono_ms() < deadline_ms)
 		nanosleep(&(struct timespec){.tv_nsec = SLICE_MS * 1000000}, NULL);
-	}
-	buf_done(&body);
 	return rc ? err_wrap(e, "the workloads' tables in %s", namespace) : 0;
 }
 
 static int make_tables(struct workloads *ws, struct err *e)
 {
-	struct caller *k = ws->each[0].processes[0].caller;
+	struct sql_connection *c = &ws->each[0].processes[0].native;
 	uint64_t deadline_ms = clock_mono_ms() + SETUP_MS;
 	char name[SQL_NAMESPACE_MAX], text[512];
 	const char *sql;
@@ -370,12 +364,12 @@ static int make_tables(struct workloads *ws, struct err *e)
 	for (uint32_t i = 0; i < ws->o.namespaces && !rc; i++) {
 		workload_namespace(i, name, sizeof name);
 		snprintf(text, sizeof text, "CREATE NAMESPACE IF NOT EXISTS %s", name);
-		rc = insist(k, "main", text, deadline_ms, e);
+		rc = insist(c, "main", text, deadline_ms, e);
 		for (uint32_t n = 0; !rc; n++) {
 			sql = workload_setup(&ws->shape, n, text, sizeof text);
 			if (!sql)
 				break;
-			rc = insist(k, name, sql, deadline_ms, e);
+			rc = insist(c, name, sql, deadline_ms, e);
 		}
 	}
 	return rc;
@@ -462,10 +456,9 @@ void workloads_free(struct workloads *ws)
 	for (unsigned kind = 0; kind < ws->n; kind++) {
 		struct workload *w = &ws->each[kind];
 		for (uint32_t i = 0; i < w->processes_n; i++) {
-			caller_free(w->processes[i].caller);
-			http_writer_disconnect(&w->processes[i].http);
+			sql_connection_done(&w->processes[i].native);
+			sql_connection_done(&w->processes[i].http);
 			txn_client_free(w->processes[i].txn);
-			buf_done(&w->processes[i].body);
 		}
 		free(w->processes);
 		history_free(w->history);

@@ -2,25 +2,21 @@
 
 #include "common/clock.h"
 #include "common/latch.h"
-#include "console/testing/stress/channel_driver.h"
+#include "common/url.h"
+#include "console/client/sql_connection.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define STACK_BYTES (512u << 10) /* there may be thousands of threads */
 
 struct channel {
 	const struct channel_options *o;
-	const struct channel_driver *driver;
 	pthread_t thread;
 	/* Used only by the thread: */
 	size_t host;
-	void *link; /* NULL: not connected */
-	uint64_t seen;
-	struct buf results;
+	struct sql_connection connection;
 	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t change;
 	struct client_request request; /* without statements: only connect */
@@ -29,27 +25,51 @@ struct channel {
 	bool ending;
 };
 
-void channel_put_cell(struct buf *results, struct slice text)
+static void put_url(struct buf *b, const struct channel_options *o, const struct channel_host *host)
 {
-	struct value v = text.p ? value_text(text) : value_null();
-	char digits[24], *end;
+	bool mysql = o->protocol == CHANNEL_MYSQL;
 
-	if (text.n > 0 && text.n < sizeof digits) {
-		memcpy(digits, text.p, text.n);
-		digits[text.n] = 0;
-		errno = 0;
-		long long number = strtoll(digits, &end, 10);
-		if (errno == 0 && end == digits + text.n)
-			v = value_int(number);
+	buf_put_text(b, mysql ? "mysql://" : host->tls ? "https://" : "http://");
+	if (o->user) {
+		url_encode(b, o->user);
+		buf_put_text(b, "@");
 	}
-	value_put(results, &v);
+	buf_put_text(b, host->address);
+	if (mysql)
+		buf_printf(b, "?ssl-mode=%s", host->tls ? "VERIFY_IDENTITY" : "DISABLED");
+	if (host->tls && o->ca_file) {
+		buf_put_text(b, mysql ? "&ssl-ca=" : "?ssl-ca=");
+		url_encode(b, o->ca_file);
+	}
+}
+
+/* Succeeds only if a drover node has responded. */
+static int connect_to(struct channel *c, const struct channel_host *host, struct err *e)
+{
+	/* SET GLOBAL may have turned autocommit off. mysql_link_open makes lock waits so long that
+	 * the node would never report a failure in time. The counters are created by recursion. */
+	static const char *const setup[] = {
+		"SET autocommit = 1, innodb_lock_wait_timeout = DEFAULT, "
+		"cte_max_recursion_depth = 1000000",
+		NULL};
+	struct buf url;
+
+	buf_init(&url, 1u << 20);
+	put_url(&url, c->o, host);
+	c->connection.label = host->address;
+	int rc = c->o->protocol == CHANNEL_MYSQL
+			 ? sql_connection_open_mysql(&c->connection, buf_str(&url), setup, e)
+			 : sql_connection_open_http(&c->connection, buf_str(&url), e);
+	buf_done(&url);
+	if (rc == 0 && !c->connection.version[0])
+		rc = err_set(e, ERR_PROTOCOL, "%s is an HTTP server, but not a drover node",
+			     host->address);
+	return rc;
 }
 
 static void next_host(struct channel *c)
 {
-	if (c->link)
-		c->driver->close(c->link);
-	c->link = NULL;
+	sql_connection_close(&c->connection);
 	c->host = (c->host + 1) % c->o->hosts_n;
 }
 
@@ -57,7 +77,7 @@ static void next_host(struct channel *c)
 static int connect_any(struct channel *c, uint64_t deadline_ms, struct err *e)
 {
 	for (size_t tried = 1;; tried++) {
-		int rc = c->driver->open(&c->link, c->o, &c->o->hosts[c->host], e);
+		int rc = connect_to(c, &c->o->hosts[c->host], e);
 		if (rc == 0)
 			return 0;
 		next_host(c);
@@ -72,20 +92,21 @@ static bool host_is_at_fault(int status)
 	       status == ERR_UNKNOWN_OUTCOME || status == ERR_NO_QUORUM || status == ERR_PROTOCOL;
 }
 
-static int run(struct channel *c, const struct client_request *r, struct err *e)
+static int run(struct channel *c, struct client_request r, struct sql_answer *ret_answer,
+	       struct err *e)
 {
-	const struct channel_call call = {r, clock_mono_ms() + c->o->timeout_ms, &c->seen,
-					  &c->results};
-	int rc = c->link ? 0 : connect_any(c, call.deadline_ms, e);
+	uint64_t deadline_ms = clock_mono_ms() + c->o->timeout_ms;
+	int rc = c->connection.is_open ? 0 : connect_any(c, deadline_ms, e);
 
-	buf_clear(&c->results);
-	if (rc || r->statements_n == 0)
+	if (rc || r.statements_n == 0)
 		return rc;
-	rc = c->driver->run(c->link, &call, e);
+	uint64_t now_ms = clock_mono_ms();
+	r.timeout_ms = now_ms < deadline_ms ? (uint32_t)(deadline_ms - now_ms) : 0;
+	rc = sql_connection_run(&c->connection, &r, ret_answer, e);
 	if (host_is_at_fault(rc))
 		next_host(c);
-	if (rc == 0 && !buf_ok(&c->results))
-		rc = err_set(e, ERR_LIMIT, "the result is too large");
+	if (c->o->protocol == CHANNEL_HTTP && (rc == ERR_EXISTS || rc == ERR_UNSUPPORTED))
+		return ERR_REFUSED;
 	return rc;
 }
 
@@ -105,17 +126,14 @@ static void *serve(void *arg)
 		if (!done)
 			break;
 		struct err e = {0};
-		struct sql_answer answer = {.status = run(c, &r, &e), .offset = -1};
-		if (answer.status) {
-			answer.message = slice_str(e.text);
-		} else if (r.mode == SQL_READ) {
-			answer.results_n = 1;
-			answer.results = buf_slice(&c->results);
-		}
+		struct sql_answer answer = {0};
+		int rc = run(c, r, &answer, &e);
+		if (rc)
+			answer = (struct sql_answer){
+				.status = rc, .message = slice_str(e.text), .offset = -1};
 		done(ctx, &answer);
 	}
-	if (c->link)
-		c->driver->close(c->link);
+	sql_connection_done(&c->connection);
 	return NULL;
 }
 
@@ -145,14 +163,20 @@ int channel_new(struct channel **ret_channel, const struct channel_options *o, s
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
 	*c = (struct channel){
 		.o = o,
-		.driver = o->protocol == CHANNEL_MYSQL ? &channel_mysql : &channel_http,
 		.host = first % o->hosts_n,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 		.change = PTHREAD_COND_INITIALIZER,
 	};
-	buf_init(&c->results, SQL_ANSWER_BYTES_MAX);
+	sql_connection_init(&c->connection,
+			    &(struct sql_connection_options){.password = o->password,
+							     .token = o->token,
+							     .timeout_ms = o->timeout_ms,
+							     .database = o->namespace,
+							     .sends_level = true,
+							     .digits_are_integers = true});
 	int failure = start_thread(c);
 	if (failure) {
+		sql_connection_done(&c->connection);
 		free(c);
 		return err_sys(e, ERR_LIMIT, failure,
 			       "cannot start a thread for each worker; lower --concurrency");
@@ -172,7 +196,6 @@ void channel_free(struct channel *c)
 	pthread_join(c->thread, NULL);
 	pthread_cond_destroy(&c->change);
 	pthread_mutex_destroy(&c->lock);
-	buf_done(&c->results);
 	free(c);
 }
 

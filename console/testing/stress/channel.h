@@ -5,16 +5,10 @@
  * hosts within the same request. After a lost connection, a timeout or a node without a quorum, the
  * next request goes to the next host. Session reads stay monotonic across hosts.
  *
- * A request is sent at most once. Its status is 0 if it was committed, ERR_UNKNOWN_OUTCOME if it is
- * a write that may have been committed, and any other error if it never will be. The node's report
- * is taken literally, because that report is what is being tested. Unlike over the native protocol,
- * a write of unknown outcome can still be committed after later writes of the same channel, for
- * example when a paused node resumes and reads it from its socket.
- *
- * Only what stress needs is supported. Of a request, these fields count: namespace (the one in the
- * options, or NULL for none), mode, level and statements. Parameters are written `?`. Values are
- * integers, or strings of letters; in a result, a string of digits is taken for an integer. A
- * SQL_READ request has one statement and one result, and other requests have no result.
+ * Requests and their outcomes are those of console/client/sql_connection.h; in a result, a string
+ * of digits is taken for an integer. Unlike over the native protocol, a write of unknown outcome
+ * can still be committed after later writes of the same channel, for example when a paused node
+ * resumes and reads it from its socket.
  *
  * Threads: the client libraries block, so each channel has a thread, on which `done` is called.
  * `done` may start the next request. A channel has one pending request at a time.

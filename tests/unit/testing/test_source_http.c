@@ -2,6 +2,7 @@
  * Needs: curl */
 #include "common/url.h"
 #include "console/client/http.h"
+#include "console/testing/load/drivers/drover_link.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -185,6 +186,50 @@ static void failures_say_whether_it_was_sent(void **state)
 	buf_done(&body);
 }
 
+#define RESPONSE(status, rest) "HTTP/1.1 " status " X\r\nContent-Length: " rest
+#define HEALTHY RESPONSE("200", "27\r\n\r\n{\"node_id\":1,\"version\":\"1\"}")
+
+/* Returns what the load tester makes of a response to a statement, or else to its first contact. */
+static int load_gets(const char *first, const char *second, bool writes)
+{
+	const char *const answers[] = {first, second, NULL};
+	struct drover_link *link;
+	struct drover_answer answer;
+	struct err e = {0};
+
+	start(answers);
+	const struct connect_options o = {.address = server.url, .timeout_ms = 5000};
+	int rc = drover_link_open(&link, &o, &e);
+	if (rc == 0) {
+		const struct drover_statement s = {.text = "S", .writes = writes};
+		rc = drover_link_run(link, &s, &answer, NULL, &e);
+		drover_link_close(link);
+	}
+	stop();
+	return rc;
+}
+
+/* source.h says which errors make it connect again. */
+static void load_outlasts_an_unavailable_node_or_proxy(void **state)
+{
+	static const char unavailable[] =
+		RESPONSE("503", "32\r\n\r\n{\"error\":{\"code\":\"UNAVAILABLE\"}}");
+	static const char gateway[] = RESPONSE("502", "11\r\n\r\nBad Gateway");
+	static const char json_gateway[] = RESPONSE("504", "15\r\n\r\n{\"message\":\"x\"}");
+	static const char other_server[] = RESPONSE("404", "2\r\n\r\nno");
+
+	(void)state;
+	assert_int_equal(load_gets(HEALTHY, unavailable, true), ERR_UNREACHABLE);
+	assert_int_equal(load_gets(HEALTHY, unavailable, false), ERR_UNREACHABLE);
+	assert_int_equal(load_gets(HEALTHY, gateway, true), ERR_UNKNOWN_OUTCOME);
+	assert_int_equal(load_gets(HEALTHY, gateway, false), ERR_CLOSED);
+	assert_int_equal(load_gets(HEALTHY, json_gateway, true), ERR_UNKNOWN_OUTCOME);
+	assert_int_equal(load_gets(HEALTHY, json_gateway, false), ERR_CLOSED);
+	assert_int_equal(load_gets(gateway, NULL, false), ERR_UNREACHABLE);
+	assert_int_equal(load_gets(other_server, NULL, false), ERR_PROTOCOL);
+	assert_int_equal(load_gets(HEALTHY, other_server, false), ERR_PROTOCOL);
+}
+
 static void names_are_encoded(void **state)
 {
 	struct buf b;
@@ -202,6 +247,7 @@ int main(void)
 		cmocka_unit_test(requests_and_answers_arrive_whole),
 		cmocka_unit_test(a_request_is_never_sent_twice),
 		cmocka_unit_test(failures_say_whether_it_was_sent),
+		cmocka_unit_test(load_outlasts_an_unavailable_node_or_proxy),
 		cmocka_unit_test(names_are_encoded),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

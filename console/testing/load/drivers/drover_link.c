@@ -2,11 +2,9 @@
  * nodes and sends waiting requests together; each is a caller of its own. */
 #include "console/testing/load/drivers/drover_link.h"
 
-#include "common/client.h"
 #include "common/client_json.h"
-#include "common/sqlite/message.h"
 #include "console/cli/cli.h"
-#include "console/client/http_sql.h"
+#include "console/client/sql_connection.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -14,21 +12,13 @@
 #include <string.h>
 
 #define NAMESPACE_MARK "?namespace="
-#define HTTP_RESPONSE_BYTES_MAX (256u << 20)
 
 struct connection {
 	struct drover_link base;
-	/* Native: */
-	struct caller *caller;
-	char namespace[SQL_NAMESPACE_MAX];
-	uint32_t timeout_ms;
+	struct sql_connection sql;
+	char namespace[SQL_NAMESPACE_MAX]; /* native */
 	bool has_read; /* until then its session does not know what earlier connections wrote */
-	/* HTTP: */
-	struct http_sql http;
-	struct address address;
-	char version[32];
 	/* The last request and its result: */
-	struct buf body;
 	struct client_statement *statements;
 	uint32_t statements_max;
 	struct value *values;
@@ -92,28 +82,19 @@ static int open_native(struct connection *c, const struct connect_options *o, st
 	if (rc == 0)
 		rc = connect_shared(path, e);
 	if (rc == 0)
-		rc = caller_new(&c->caller, shared.cli.client, e);
+		rc = sql_connection_open_native(&c->sql, shared.cli.client, e);
 	pthread_mutex_unlock(&shared.mutex);
 	return rc;
 }
 
 static int open_http(struct connection *c, const struct connect_options *o, struct err *e)
 {
-	static const struct address_form form = {
-		.schemes = {"http", "https"},
-		.example = "http://127.0.0.1:8001/main",
-		.port = 8001,
-	};
-	int rc = http_open_address(&c->http.http, &c->address, o, &form, e);
+	int rc = sql_connection_open_http(&c->sql, o->address, e);
 
-	/* So that a wrong address is reported at once. */
-	if (rc || (rc = http_sql_identify(&c->http, e)))
-		return rc;
-	c->base.namespace = c->address.path[0] ? c->address.path : "main";
-	snprintf(c->version, sizeof c->version, "%s", json_field_text(c->http.body, "version"));
-	return c->version[0] ? 0
-			     : err_set(e, ERR_PROTOCOL, "%s:%u is not drover's HTTP port",
-				       c->address.hosts[0].name, c->address.hosts[0].port);
+	c->base.namespace = c->sql.http.path[0] ? c->sql.http.path : "main";
+	if (rc == 0 && !c->sql.version[0])
+		rc = err_set(e, ERR_PROTOCOL, "%s is not drover's HTTP port", c->sql.http.place);
+	return rc;
 }
 
 bool drover_link_is_http(const char *address)
@@ -128,10 +109,9 @@ int drover_link_open(struct drover_link **ret_link, const struct connect_options
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
 	c->base.http = drover_link_is_http(o->address);
-	c->timeout_ms = o->timeout_ms;
-	buf_init(&c->body, c->base.http ? HTTP_RESPONSE_BYTES_MAX : SQL_ANSWER_BYTES_MAX);
-	http_sql_init(&c->http, 4ull * DROVER_REQUEST_BYTES_MAX, HTTP_RESPONSE_BYTES_MAX);
-	int rc = c->base.http ? open_http(c, o, e) : open_native(c, o, e);
+	sql_connection_init(&c->sql, &(struct sql_connection_options){.password = o->password,
+								      .timeout_ms = o->timeout_ms});
+	int rc = c->base.http ? open_http(c, o, e ? e : &(struct err){0}) : open_native(c, o, e);
 	if (rc) {
 		drover_link_close(&c->base);
 		return rc;
@@ -144,9 +124,7 @@ void drover_link_close(struct drover_link *l)
 {
 	struct connection *c = (struct connection *)l;
 
-	caller_free(c->caller);
-	http_sql_done(&c->http);
-	buf_done(&c->body);
+	sql_connection_done(&c->sql);
 	free(c->statements);
 	free(c->values);
 	free(c);
@@ -155,11 +133,13 @@ void drover_link_close(struct drover_link *l)
 void drover_link_version(struct drover_link *l, char *ret_text, size_t size)
 {
 	const struct connection *c = (struct connection *)l;
-	json_t *status =
-		l->http ? NULL : client_get_json(shared.cli.client, 0, RPC_STATUS, c->timeout_ms);
 
-	snprintf(ret_text, size, "drover %s",
-		 l->http ? c->version : json_field_text(status, "version"));
+	if (l->http) {
+		snprintf(ret_text, size, "%s", c->sql.version);
+		return;
+	}
+	json_t *status = client_get_json(shared.cli.client, 0, RPC_STATUS, c->sql.o.timeout_ms);
+	snprintf(ret_text, size, "drover %s", json_field_text(status, "version"));
 	json_decref(status);
 }
 
@@ -217,97 +197,47 @@ static int read_answer(struct connection *c, const struct sql_answer *a, struct 
 }
 
 /* Maps errors to those of source.h. ERR_BUSY: not done in time, and certainly without effect. */
-static int code_of(int rc, const struct err *failed)
+static int code_of(const struct connection *c, const struct err *failed)
 {
-	switch (rc) {
+	switch (failed->code) {
 	case ERR_TIMEOUT:
 	case ERR_NO_QUORUM:
 	case ERR_NOT_LEADER:
 	case ERR_STALE:
 	case ERR_LOCKED:
 		return ERR_BUSY;
-	case ERR_SQL:
-		return failed->detail.reason == REASON_NO_TABLE	   ? ERR_NOT_FOUND
-		       : failed->detail.reason == REASON_DUPLICATE ? ERR_EXISTS
-								   : ERR_SQL;
+	case ERR_PROTOCOL: /* a proxy may have lost its node for a while */
+		return c->base.http && c->sql.http.status >= 500 ? ERR_CLOSED : ERR_PROTOCOL;
 	default:
-		return rc;
+		break;
 	}
-}
-
-static int run_native(struct connection *c, const struct drover_statement *s,
-		      const struct client_request *r, struct sql_answer *ret_answer,
-		      uint64_t *bytes, struct err *e)
-{
-	struct err failed = {0};
-	int rc = client_wait(c->caller, r, &c->body, ret_answer, &failed);
-
-	if (bytes) {
-		*bytes += strlen(s->text);
-		for (size_t i = 0; i < (size_t)s->rows_n * s->values_n; i++)
-			*bytes += s->values[i].type >= VALUE_TEXT ? s->values[i].s.n + 2 : 9;
+	if (c->base.http || failed->code == ERR_SQL) {
+		if (failed->detail.reason == REASON_NO_TABLE)
+			return ERR_NOT_FOUND;
+		if (failed->detail.reason == REASON_DUPLICATE)
+			return ERR_EXISTS;
 	}
-	c->base.failed_row = rc && ret_answer->status && s->rows_n ? ret_answer->statement + 1 : 0;
-	if (rc)
-		return err_because(e, code_of(rc, &failed), failed.detail.reason, NULL, "%s",
-				   failed.text);
-	c->has_read |= !s->writes;
-	return 0;
+	bool refused = failed->code == ERR_SQL || failed->code == ERR_INVALID ||
+		       failed->code == ERR_DISK_FULL;
+	return c->base.http && refused ? ERR_REFUSED : failed->code;
 }
 
-/* The API has no fields for the failed statement and the reason, so they come from the message. */
-static int report_http_error(struct connection *c, struct err *e)
+/* An estimate for the native protocol, whose client does not count them. */
+static uint64_t request_bytes(const struct drover_statement *s)
 {
-	const json_t *error = json_object_get(c->http.body, "error");
-	const char *text = json_field_text(error, "message");
-	int code = http_sql_error(c->http.body), cause = 0;
+	uint64_t bytes = strlen(s->text);
 
-	sscanf(text, "statement %u: %n", &c->base.failed_row, &cause);
-	enum reason reason = sqlite_message_reason(text + cause);
-	if (reason == REASON_NO_TABLE)
-		code = ERR_NOT_FOUND;
-	else if (reason == REASON_DUPLICATE)
-		code = ERR_EXISTS;
-	else if (code == ERR_NO_QUORUM || code == ERR_TIMEOUT)
-		code = ERR_BUSY;
-	else if (code == ERR_UNREACHABLE || code == ERR_DISK_FULL || code == ERR_SQL ||
-		 code == ERR_INVALID || code == ERR_PROTOCOL)
-		code = ERR_REFUSED;
-	return err_because(e, code, reason, NULL, "%s (%s, HTTP %u)", text,
-			   json_field_text(error, "code"), c->http.status);
-}
-
-static int run_http(struct connection *c, const struct drover_statement *s,
-		    const struct client_request *r, struct sql_answer *ret_answer, uint64_t *bytes,
-		    struct err *e)
-{
-	struct http_sql *h = &c->http;
-
-	c->base.failed_row = s->rows_n == 1;
-	http_sql_put_request(&h->request, r);
-	if (!buf_ok(&h->request))
-		return err_set(e, ERR_LIMIT, "the statement is too large for one request");
-	int rc = http_sql_send(h, (const char *[]){NULL}, e);
-	if (bytes)
-		*bytes += h->sent_bytes;
-	if (rc)
-		return rc == ERR_UNKNOWN_OUTCOME && !s->writes ? ERR_CLOSED : rc;
-	if (!h->body)
-		return err_set(e, s->writes ? ERR_UNKNOWN_OUTCOME : ERR_PROTOCOL,
-			       "%s:%u returned HTTP %u without JSON; is it drover's HTTP port?",
-			       c->address.hosts[0].name, c->address.hosts[0].port, h->status);
-	if (h->status != 200)
-		return report_http_error(c, e);
-	http_sql_put_result(&c->body, h->body, r->mode, NULL);
-	*ret_answer = (struct sql_answer){.results_n = 1, .results = buf_slice(&c->body)};
-	return buf_ok(&c->body) ? 0 : err_set(e, ERR_NOMEM, "no memory for an answer");
+	for (size_t i = 0; i < (size_t)s->rows_n * s->values_n; i++)
+		bytes += s->values[i].type >= VALUE_TEXT ? s->values[i].s.n + 2 : 9;
+	return bytes;
 }
 
 int drover_link_run(struct drover_link *l, const struct drover_statement *s,
 		    struct drover_answer *ret_answer, uint64_t *bytes, struct err *e)
 {
 	struct connection *c = (struct connection *)l;
-	struct sql_answer a = {0};
+	struct sql_answer a;
+	struct err failed = {0};
 	int rc = make_statements(c, s, e);
 
 	if (rc)
@@ -319,13 +249,19 @@ int drover_link_run(struct drover_link *l, const struct drover_statement *s,
 		.flags = s->writes && !l->returning ? SQL_BRIEF : 0,
 		.step = l->step,
 		.max_rows = SQL_ALL_ROWS,
-		.timeout_ms = c->timeout_ms,
+		.timeout_ms = c->sql.o.timeout_ms,
 		.statements = c->statements,
 		.statements_n = s->rows_n ? s->rows_n : 1,
 	};
 	if (l->step == SQL_STEP_COMMIT || l->step == SQL_STEP_ROLLBACK)
 		r.statements_n = 0;
-	buf_clear(&c->body);
-	rc = l->http ? run_http(c, s, &r, &a, bytes, e) : run_native(c, s, &r, &a, bytes, e);
-	return rc ? rc : read_answer(c, &a, ret_answer, e);
+	rc = failed.code = sql_connection_run(&c->sql, &r, &a, &failed);
+	if (bytes)
+		*bytes += l->http ? c->sql.sent_bytes : request_bytes(s);
+	l->failed_row = s->rows_n ? c->sql.failed_statement : 0;
+	if (rc)
+		return err_because(e, code_of(c, &failed), failed.detail.reason, NULL, "%s",
+				   failed.text);
+	c->has_read |= !s->writes;
+	return read_answer(c, &a, ret_answer, e);
 }
