@@ -1,19 +1,20 @@
 #include "console/watch/model/container_watch.h"
 
 #include "common/clock.h"
-#include "common/cond.h"
+#include "common/strand.h"
 #include "console/cluster/control/container.h"
 
 #include <stdlib.h>
 
-#define PAUSE_MS 1000 /* at least */
-#define SHARE 10      /* a pause lasts at least this many times as long as the query */
+#define PAUSE_US 1000000 /* at least */
+#define SHARE 10	 /* a pause lasts at least this many times as long as the query */
 
 struct container_watch {
-	pthread_t thread;
-	pthread_mutex_t lock;
-	pthread_cond_t changed;
-	bool ends;
+	struct strand strand;
+	/* Used only by the strand: */
+	uint64_t paused_until_us;
+	struct conf_node asked[CONF_NODES_MAX];
+	pthread_mutex_t lock; /* protects the fields below */
 	size_t n;
 	struct watched {
 		struct conf_node node;
@@ -31,57 +32,44 @@ static struct watched *find(struct container_watch *w, uint32_t id)
 	return NULL;
 }
 
-/* Copies the wanted nodes. */
-static size_t take_wanted(struct container_watch *w, struct conf_node *ret_nodes)
+/* Copies the wanted nodes to w->asked. */
+static size_t take_wanted(struct container_watch *w)
 {
 	size_t n = 0;
 
+	pthread_mutex_lock(&w->lock);
 	for (size_t i = 0; i < w->n; i++) {
 		if (w->all[i].wanted)
-			ret_nodes[n++] = w->all[i].node;
+			w->asked[n++] = w->all[i].node;
 		w->all[i].wanted = false;
 	}
+	pthread_mutex_unlock(&w->lock);
 	return n;
 }
 
 /* Pauses in proportion to the last query's duration, because queries are costly for the engine. */
-static void pause_after(struct container_watch *w, uint64_t asked_ms)
-{
-	uint64_t pause_ms = asked_ms * SHARE > PAUSE_MS ? asked_ms * SHARE : PAUSE_MS;
-	uint64_t until_ms = clock_mono_ms() + pause_ms;
-
-	while (!w->ends && cond_wait_until_ms(&w->changed, &w->lock, until_ms) == 0)
-		;
-}
-
-static void *run(void *ctx)
+static uint64_t run(void *ctx)
 {
 	struct container_watch *w = ctx;
-	struct conf_node *nodes = calloc(CONF_NODES_MAX, sizeof *nodes);
 	const struct conf_node *at[CONF_NODES_MAX];
 	struct control_look looks[CONF_NODES_MAX];
+	uint64_t begun_us = clock_mono_us();
 
-	for (size_t i = 0; i < CONF_NODES_MAX; i++)
-		at[i] = &nodes[i];
+	if (begun_us < w->paused_until_us)
+		return w->paused_until_us;
+	size_t n = take_wanted(w);
+	if (n == 0)
+		return UINT64_MAX;
+	for (size_t i = 0; i < n; i++)
+		at[i] = &w->asked[i];
+	container_look_all(at, n, looks);
+	uint64_t now_us = clock_mono_us(), pause_us = (now_us - begun_us) * SHARE;
 	pthread_mutex_lock(&w->lock);
-	while (nodes && !w->ends) {
-		size_t n = take_wanted(w, nodes);
-		if (n == 0) {
-			pthread_cond_wait(&w->changed, &w->lock);
-			continue;
-		}
-		pthread_mutex_unlock(&w->lock);
-		uint64_t begun_ms = clock_mono_ms();
-		container_look_all(at, n, looks);
-		uint64_t asked_ms = clock_mono_ms() - begun_ms;
-		pthread_mutex_lock(&w->lock);
-		for (size_t i = 0; i < n; i++)
-			find(w, nodes[i].id)->look = looks[i];
-		pause_after(w, asked_ms);
-	}
+	for (size_t i = 0; i < n; i++)
+		find(w, at[i]->id)->look = looks[i];
 	pthread_mutex_unlock(&w->lock);
-	free(nodes);
-	return NULL;
+	w->paused_until_us = now_us + (pause_us > PAUSE_US ? pause_us : PAUSE_US);
+	return w->paused_until_us;
 }
 
 struct container_watch *container_watch_new(void)
@@ -91,12 +79,10 @@ struct container_watch *container_watch_new(void)
 	if (!w)
 		return NULL;
 	pthread_mutex_init(&w->lock, NULL);
-	cond_init_monotonic(&w->changed);
-	if (control_thread(run, w, &w->thread) == 0)
+	strand_init(&w->strand, run, w, false);
+	if (strand_start(&w->strand, "container-watch", NULL) == 0)
 		return w;
-	pthread_cond_destroy(&w->changed);
-	pthread_mutex_destroy(&w->lock);
-	free(w);
+	container_watch_free(w);
 	return NULL;
 }
 
@@ -104,12 +90,8 @@ void container_watch_free(struct container_watch *w)
 {
 	if (!w)
 		return;
-	pthread_mutex_lock(&w->lock);
-	w->ends = true;
-	pthread_cond_signal(&w->changed);
-	pthread_mutex_unlock(&w->lock);
-	pthread_join(w->thread, NULL);
-	pthread_cond_destroy(&w->changed);
+	strand_stop(&w->strand);
+	strand_done(&w->strand);
 	pthread_mutex_destroy(&w->lock);
 	free(w);
 }
@@ -129,7 +111,7 @@ void container_watch_look(struct container_watch *w, const struct conf_node *nod
 	if (at) {
 		*ret_look = at->look;
 		at->wanted = true;
-		pthread_cond_signal(&w->changed);
 	}
 	pthread_mutex_unlock(&w->lock);
+	strand_call(&w->strand);
 }

@@ -1,9 +1,8 @@
 #include "console/watch/model/load_watch.h"
 
 #include "common/clock.h"
-#include "common/cond.h"
+#include "common/strand.h"
 #include "console/cli/running_load.h"
-#include "console/cluster/control/control.h"
 
 #include <netdb.h>
 #include <poll.h>
@@ -20,10 +19,7 @@
 struct load_watch {
 	struct mailbox *mailbox;
 	int label;
-	pthread_t thread;
-	pthread_mutex_t lock;
-	pthread_cond_t changed;
-	bool ends;
+	struct strand strand;
 };
 
 /* The coordinator may listen on all addresses; here it is asked on loopback. */
@@ -93,21 +89,10 @@ static void look(struct load_watch *w)
 	close(fd);
 }
 
-static void *run(void *ctx)
+static uint64_t run(void *ctx)
 {
-	struct load_watch *w = ctx;
-
-	pthread_mutex_lock(&w->lock);
-	while (!w->ends) {
-		pthread_mutex_unlock(&w->lock);
-		look(w);
-		uint64_t until_ms = clock_mono_ms() + PAUSE_MS;
-		pthread_mutex_lock(&w->lock);
-		while (!w->ends && cond_wait_until_ms(&w->changed, &w->lock, until_ms) == 0)
-			;
-	}
-	pthread_mutex_unlock(&w->lock);
-	return NULL;
+	look(ctx);
+	return clock_mono_us() + PAUSE_MS * 1000;
 }
 
 struct load_watch *load_watch_new(struct mailbox *mailbox, int label)
@@ -118,13 +103,10 @@ struct load_watch *load_watch_new(struct mailbox *mailbox, int label)
 		return NULL;
 	w->mailbox = mailbox;
 	w->label = label;
-	pthread_mutex_init(&w->lock, NULL);
-	cond_init_monotonic(&w->changed);
-	if (control_thread(run, w, &w->thread) == 0)
+	strand_init(&w->strand, run, w, false);
+	if (strand_start(&w->strand, "load-watch", NULL) == 0)
 		return w;
-	pthread_cond_destroy(&w->changed);
-	pthread_mutex_destroy(&w->lock);
-	free(w);
+	load_watch_free(w);
 	return NULL;
 }
 
@@ -132,12 +114,7 @@ void load_watch_free(struct load_watch *w)
 {
 	if (!w)
 		return;
-	pthread_mutex_lock(&w->lock);
-	w->ends = true;
-	pthread_cond_signal(&w->changed);
-	pthread_mutex_unlock(&w->lock);
-	pthread_join(w->thread, NULL);
-	pthread_cond_destroy(&w->changed);
-	pthread_mutex_destroy(&w->lock);
+	strand_stop(&w->strand);
+	strand_done(&w->strand);
 	free(w);
 }

@@ -1,12 +1,12 @@
 #include "console/watch/model/newest.h"
 
 #include "common/clock.h"
+#include "common/thread.h"
 #include "console/data/feed/change.h"
 #include "console/data/feed/namespaces.h"
 
 #include <jansson.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 
 #define PAGE_BYTES 65536 /* requested size of a page; a single entry may be larger */
@@ -181,18 +181,6 @@ static void *run(void *ctx)
 	return NULL;
 }
 
-static int start_thread(struct newest *n, struct err *e)
-{
-	sigset_t all, before;
-
-	/* Only the main thread receives signals. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	int rc = pthread_create(&n->thread, NULL, run, n);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return rc ? err_sys(e, ERR_IO, rc, "cannot start a thread to read log entries") : 0;
-}
-
 static void destroy(struct newest *n)
 {
 	for (uint32_t i = 0; i < n->groups_n; i++)
@@ -225,7 +213,7 @@ int newest_new(struct newest **ret_newest, struct mailbox *m, int label, uint32_
 		g->span = NEWEST_CHANGES_MAX;
 		buf_init(&g->page, PAGE_BYTES_MAX);
 	}
-	int rc = start_thread(n, e);
+	int rc = thread_spawn(&n->thread, "newest-entries", run, n, e);
 	if (rc) {
 		destroy(n);
 		return rc;
