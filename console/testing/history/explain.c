@@ -1,5 +1,7 @@
 #include "console/testing/history/explain.h"
 
+#include "console/testing/history/seen.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,9 +23,7 @@ struct search {
 	int64_t *left;	      /* the remaining difference of each place */
 	struct range *ranges; /* [group][2]: what later groups can change at its places */
 	struct frame *frames;
-	/* States (group, left) that are known to have no solution. */
-	XXH128_hash_t *failed;
-	size_t failed_n, failed_slots, failed_max;
+	struct seen failed; /* states (group, left) that are known to have no solution */
 	uint64_t *steps_left;
 };
 
@@ -131,48 +131,11 @@ static void narrow(int64_t left, struct range behind, int64_t amount, struct fra
 		f->most = most;
 }
 
-static XXH128_hash_t state_hash(const struct search *s, size_t g)
+static struct seen_hash state_hash(const struct search *s, size_t g)
 {
-	return XXH3_128bits_withSeed(s->left, s->places * sizeof *s->left, g + 1);
-}
+	XXH128_hash_t hash = XXH3_128bits_withSeed(s->left, s->places * sizeof *s->left, g + 1);
 
-static size_t failed_slot(const XXH128_hash_t *slots, size_t n, XXH128_hash_t hash)
-{
-	size_t at = (size_t)hash.low64 & (n - 1);
-
-	while ((slots[at].low64 || slots[at].high64) && !XXH128_isEqual(slots[at], hash))
-		at = (at + 1) & (n - 1);
-	return at;
-}
-
-static bool has_failed(const struct search *s, size_t g)
-{
-	XXH128_hash_t hash = state_hash(s, g);
-	size_t at = failed_slot(s->failed, s->failed_slots, hash);
-
-	return XXH128_isEqual(s->failed[at], hash);
-}
-
-/* If there is no room for the state, it may be searched again. */
-static void note_failed(struct search *s, size_t g)
-{
-	XXH128_hash_t hash = state_hash(s, g);
-
-	if (s->failed_n * 2 >= s->failed_slots) {
-		size_t slots = s->failed_slots * 2;
-		XXH128_hash_t *more = slots > s->failed_max ? NULL : calloc(slots, sizeof *more);
-		if (!more)
-			return;
-		for (size_t i = 0; i < s->failed_slots; i++) {
-			if (s->failed[i].low64 || s->failed[i].high64)
-				more[failed_slot(more, slots, s->failed[i])] = s->failed[i];
-		}
-		free(s->failed);
-		s->failed = more;
-		s->failed_slots = slots;
-	}
-	s->failed[failed_slot(s->failed, s->failed_slots, hash)] = hash;
-	s->failed_n++;
+	return (struct seen_hash){hash.low64, hash.high64};
 }
 
 static void take(struct search *s, size_t g, int64_t number)
@@ -194,7 +157,7 @@ static bool enter(struct search *s, size_t g)
 	narrow(s->left[c->to], s->ranges[2 * g], c->amount, f);
 	if (c->from != EXPLAIN_NOWHERE)
 		narrow(s->left[c->from], s->ranges[2 * g + 1], -c->amount, f);
-	return f->taken <= f->most && !has_failed(s, g);
+	return f->taken <= f->most && !seen_has(&s->failed, state_hash(s, g));
 }
 
 /* After the last group every difference is exactly 0, because no later group could change it. */
@@ -220,7 +183,8 @@ static enum explained search(struct search *s)
 		}
 		while (s->frames[g].taken == s->frames[g].most) {
 			take(s, g, -s->frames[g].taken);
-			note_failed(s, g);
+			/* If there is no space for the state, it may be searched again. */
+			seen_add(&s->failed, state_hash(s, g));
 			if (g-- == 0)
 				return EXPLAINED_NOT;
 		}
@@ -238,13 +202,10 @@ int explain(struct explain_change *changes, size_t n, const int64_t *difference,
 	int rc = 0;
 
 	s.groups_n = group(changes, n);
-	s.failed_slots = 64;
-	s.failed_max = memory_bytes / sizeof *s.failed;
 	s.left = calloc(places, sizeof *s.left);
 	s.ranges = calloc(2 * s.groups_n + 1, sizeof *s.ranges);
 	s.frames = calloc(s.groups_n + 1, sizeof *s.frames);
-	s.failed = calloc(s.failed_slots, sizeof *s.failed);
-	if (!of_place || !s.left || !s.ranges || !s.frames || !s.failed) {
+	if (!of_place || !s.left || !s.ranges || !s.frames || !seen_init(&s.failed, memory_bytes)) {
 		rc = err_set(e, ERR_NOMEM, "no memory to explain a read");
 	} else {
 		memcpy(s.left, difference, places * sizeof *s.left);
@@ -254,6 +215,6 @@ int explain(struct explain_change *changes, size_t n, const int64_t *difference,
 	free(s.left);
 	free(s.ranges);
 	free(s.frames);
-	free(s.failed);
+	seen_done(&s.failed);
 	return rc;
 }

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#define SLOTS_MIN 1024
+#define SLOTS_MIN 64
 
 static uint64_t mix(uint64_t z)
 {
@@ -53,6 +53,13 @@ static bool grow(struct seen *s)
 	s->slots = larger;
 	s->slots_n = slots_n;
 	return true;
+}
+
+bool seen_has(const struct seen *s, struct seen_hash h)
+{
+	const struct seen_hash *slot = find(s->slots, s->slots_n, h);
+
+	return slot->a || slot->b;
 }
 
 enum seen_found seen_add(struct seen *s, struct seen_hash h)

@@ -32,5 +32,6 @@ void seen_done(struct seen *s); /* also for a zeroed one */
 enum seen_found { SEEN_NEW, SEEN_BEFORE, SEEN_FULL };
 /* Adds the configuration if it is new. */
 enum seen_found seen_add(struct seen *s, struct seen_hash h);
+bool seen_has(const struct seen *s, struct seen_hash h);
 
 #endif
