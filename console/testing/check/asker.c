@@ -1,13 +1,10 @@
 #include "console/testing/check/asker.h"
 
-#include "common/cond.h"
 #include "console/cli/cli.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define LOOK_MS 50 /* between two looks whether ^C was pressed */
 
 int asker_new(struct asker **ret_asker, struct hub *hub, const struct conf_node *const *nodes,
 	      uint32_t n, uint32_t first, uint32_t timeout_ms, struct err *e)
@@ -24,12 +21,10 @@ int asker_new(struct asker **ret_asker, struct hub *hub, const struct conf_node 
 	}
 	a->node = nodes[first];
 	a->timeout_ms = timeout_ms;
-	pthread_mutex_init(&a->lock, NULL);
-	cond_init_monotonic(&a->came_cond);
 	buf_init(&a->body, SQL_ANSWER_BYTES_MAX);
 	int rc = client_new(&a->client, &o, e);
 	if (!rc)
-		rc = caller_new(&a->caller, a->client, e);
+		rc = requester_new(&a->requester, a->client, e);
 	if (rc) {
 		asker_free(a);
 		return rc;
@@ -44,54 +39,23 @@ void asker_free(struct asker *a)
 		return;
 	/* Free the client first: that ends any request that is still pending after ^C. */
 	client_free(a->client);
-	caller_free(a->caller);
+	requester_free(a->requester);
 	buf_done(&a->body);
-	pthread_cond_destroy(&a->came_cond);
-	pthread_mutex_destroy(&a->lock);
 	free(a);
-}
-
-static void on_answer(void *ctx, const struct sql_answer *answer)
-{
-	struct asker *a = ctx;
-
-	pthread_mutex_lock(&a->lock);
-	buf_clear(&a->body);
-	sql_answer_encode(&a->body, answer);
-	a->came = true;
-	pthread_cond_signal(&a->came_cond);
-	pthread_mutex_unlock(&a->lock);
-}
-
-/* Returns false after ^C. */
-static bool wait_for_answer(struct asker *a)
-{
-
-	pthread_mutex_lock(&a->lock);
-	while (!a->came && !cli_interrupted())
-		cond_wait_us(&a->came_cond, &a->lock, LOOK_MS * 1000);
-	bool came = a->came;
-	pthread_mutex_unlock(&a->lock);
-	return came;
 }
 
 /* The answer points into a->body. */
 static int ask(struct asker *a, struct client_request *r, struct sql_answer *ret_answer,
 	       struct err *e)
 {
+	bool interrupted = false;
+
 	r->namespace = a->namespace;
 	r->timeout_ms = a->timeout_ms;
-	a->came = false;
-	int rc = client_start(a->caller, r, on_answer, a, e);
-	if (rc)
-		return rc;
-	if (!wait_for_answer(a))
-		return err_set(e, ERR_REFUSED, "interrupted");
-	if (!buf_ok(&a->body) || !sql_answer_decode(buf_slice(&a->body), ret_answer))
-		return err_set(e, ERR_LIMIT, "the response is too large");
-	if (ret_answer->status)
-		return sql_answer_error(ret_answer, e);
-	return 0;
+	buf_clear(&a->body);
+	int rc = requester_run(a->requester, r, cli_interrupted, &a->body, ret_answer, &interrupted,
+			       e);
+	return interrupted ? err_set(e, ERR_REFUSED, "interrupted") : rc;
 }
 
 int asker_write(struct asker *a, const char *sql, struct err *e)

@@ -1,5 +1,5 @@
-/* Somebody who uses the running cluster through one of its nodes: SQL requests that end soon after
- * ^C, and results as one text that is easy to compare.
+/* A client of the running cluster that sends its requests to one node first. Requests end soon
+ * after ^C, and a result is one string that is easy to compare.
  *
  * After ^C (cli_interrupted) the result is ERR_REFUSED, and the request may still be under way: the
  * asker can then only be freed.
@@ -9,22 +9,16 @@
 #ifndef DROVER_CONSOLE_TESTING_CHECK_ASKER_H
 #define DROVER_CONSOLE_TESTING_CHECK_ASKER_H
 
-#include "common/client.h"
 #include "common/config/conf.h"
-
-#include <pthread.h>
+#include "console/data/sql/request.h"
 
 struct asker {
 	struct client *client;
-	struct caller *caller;
+	struct requester *requester;
 	const struct conf_node *node; /* the node that gets each request first */
 	const char *namespace;	      /* borrowed; NULL: main */
 	uint32_t timeout_ms;	      /* for each request */
-	/* Private: */
-	pthread_mutex_t lock;
-	pthread_cond_t came_cond;
-	bool came;	 /* the response has arrived */
-	struct buf body; /* the answer, encoded: the client's copy does not last */
+	struct buf body;	      /* private: the last response */
 };
 
 /* nodes: all that are known, because the first one may name another as the leader. */
