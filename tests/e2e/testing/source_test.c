@@ -297,6 +297,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "usage: source_test KIND ADDRESS SCHEMA [ROWS [BATCH [BREAK]]]\n");
 		return 2;
 	}
+	r.kind = source_kind_at(r.kind, argv[2]);
 	r.options.address = argv[2];
 	must(&r, schema_read(&schema, argv[3], &e), "schema", &e);
 	struct rows_options o = {schema, 42, argc > 4 ? strtoull(argv[4], NULL, 10) : 1000};

@@ -30,7 +30,7 @@ static int connect(struct target *t, struct source **ret_source, struct err *e)
 		return 0;
 	t->kind->close(*ret_source);
 	*ret_source = NULL;
-	t->kind = &source_drover;
+	t->kind = source_kind_at(&source_drover, address);
 	return t->kind->open(ret_source, &t->source, e);
 }
 

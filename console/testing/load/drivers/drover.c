@@ -4,7 +4,6 @@
 #include "console/client/address.h"
 #include "console/testing/load/datagen/number.h"
 #include "console/testing/load/drivers/drover_link.h"
-#include "console/testing/load/drivers/mysql/mysql.h"
 #include "console/testing/load/drivers/sql_text.h"
 
 #include <stdio.h>
@@ -26,7 +25,6 @@ struct fractions {
 
 struct drover {
 	struct source base;
-	struct source *mysql; /* does everything, if the address is MySQL's */
 	struct drover_link *link;
 	struct buf statement;
 	struct value *values;
@@ -52,8 +50,6 @@ static void drover_close(struct source *s)
 {
 	struct drover *d = of(s);
 
-	if (d->mysql)
-		d->mysql->kind->close(d->mysql);
 	if (d->link)
 		drover_link_close(d->link);
 	buf_done(&d->statement);
@@ -68,8 +64,6 @@ static int open_link(struct drover *d, const struct connect_options *o, struct e
 {
 	const char *address = o->address ? o->address : "";
 
-	if (address_is(address, "mysql"))
-		return source_drover_mysql.open(&d->mysql, o, e);
 	if (drover_link_is_http(address) ||
 	    (address[strspn(address, " ")] && !strstr(address, "://")))
 		return drover_link_open(&d->link, o, e);
@@ -98,12 +92,7 @@ static int drover_open(struct source **ret_source, const struct connect_options 
 
 static void version(struct source *s, char *ret_text, size_t size)
 {
-	struct drover *d = of(s);
-
-	if (d->mysql)
-		d->mysql->kind->version(d->mysql, ret_text, size);
-	else
-		drover_link_version(d->link, ret_text, size);
+	drover_link_version(of(s)->link, ret_text, size);
 }
 
 /* --- values --- */
@@ -221,8 +210,6 @@ static int run_sql(struct source *s, const char *text, json_t **ret_rows, struct
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->sql(d->mysql, text, ret_rows, e);
 	clear_values(d);
 	statement(d, text);
 	int rc = recode(run(d, !ret_rows, &a, e), e);
@@ -252,8 +239,6 @@ static int look(struct source *s, const struct data_table *t, struct source_foun
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->look(d->mysql, t, ret_found, e);
 	clear_values(d);
 	sql_put_name(statement(d, "SELECT count(*) FROM "), SQL_OF_DROVER, t->name);
 	int rc = run(d, false, &a, e);
@@ -274,8 +259,6 @@ static int create(struct source *s, const struct data_table *t, struct err *e)
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->create(d->mysql, t, e);
 	const char *namespace = d->link->namespace;
 	int rc = 0;
 	clear_values(d);
@@ -301,8 +284,6 @@ static int drop(struct source *s, const struct data_table *t, struct err *e)
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->drop(d->mysql, t, e);
 	clear_values(d);
 	sql_put_name(statement(d, "DROP TABLE IF EXISTS "), SQL_OF_DROVER, t->name);
 	int rc = run(d, true, &a, e);
@@ -404,8 +385,6 @@ static int drover_write(struct source *s, const struct source_batch *batch, uint
 	uint64_t failed = UINT64_MAX;
 	bool written = false;
 
-	if (d->mysql)
-		return d->mysql->kind->write(d->mysql, batch, bytes, e);
 	if (!d->link->http)
 		most = SOURCE_BATCH_MAX;
 	else if (most > DROVER_STATEMENTS_MAX)
@@ -470,8 +449,6 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->get(d->mysql, rows, row, e);
 	int rc = use_table(d, t, e);
 	if (rc || (rc = make_room(d, t->columns_n, e)))
 		return rc;
@@ -490,8 +467,6 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->put(d->mysql, rows, row, version_n, e);
 	if (t->columns_n == 1)
 		return get(s, rows, row, e);
 	int rc = use_table(d, t, e);
@@ -583,8 +558,6 @@ static int scan(struct source *s, const struct data_table *t,
 	struct drover_answer page = {0};
 	struct pool space = {0};
 
-	if (d->mysql)
-		return d->mysql->kind->scan(d->mysql, t, each, ctx, e);
 	rows_n = rows_n > PAGE_ROWS_MAX ? PAGE_ROWS_MAX : rows_n;
 	int rc = make_room(d, t->columns_n, e);
 	for (uint64_t skipped = 0; !rc; skipped += page.rows_n) {

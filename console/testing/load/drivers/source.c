@@ -26,6 +26,11 @@ const struct source_kind *source_kind_find(const char *name)
 	return NULL;
 }
 
+const struct source_kind *source_kind_at(const struct source_kind *k, const char *address)
+{
+	return k == &source_drover && address_is(address, "mysql") ? &source_drover_mysql : k;
+}
+
 int source_check(const struct source_kind *k, const struct data_table *t, uint32_t batch,
 		 struct err *e)
 {

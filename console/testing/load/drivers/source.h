@@ -116,6 +116,8 @@ struct source_kind {
 extern const struct source_kind *const source_kinds[];
 /* NULL: there is none of that name. */
 const struct source_kind *source_kind_find(const char *name);
+/* The variant of k that opens this address: drover has its own for MySQL's protocol. */
+const struct source_kind *source_kind_at(const struct source_kind *k, const char *address);
 /* k->check, and whether the source can honour the table's keys and indexes. */
 int source_check(const struct source_kind *k, const struct data_table *t, uint32_t batch,
 		 struct err *e);

@@ -93,6 +93,7 @@ static int read_source(const struct cli *cli, struct target *t, struct err *e)
 	if (password && !uses_password(t, address))
 		fprintf(stderr,
 			"Warning: --password-file is not used: the address names no user\n");
+	t->kind = source_kind_at(t->kind, address);
 	t->source.address = address;
 	t->source.timeout_ms = (uint32_t)timeout_ms;
 	return password ? target_read_password(t, password, e) : 0;

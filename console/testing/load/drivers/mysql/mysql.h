@@ -12,7 +12,7 @@
 #include "console/testing/load/drivers/source.h"
 
 extern const struct source_kind source_mysql;
-/* The same for drover, a part of source_drover. */
+/* The same for drover, which source_kind_at chooses for a mysql:// address. */
 extern const struct source_kind source_drover_mysql;
 
 #endif
