@@ -157,22 +157,17 @@ static int end_values(struct drover *d, struct err *e)
 
 /* --- statements --- */
 
-static void put(struct buf *b, const char *words)
-{
-	buf_append(b, words, strlen(words));
-}
-
 static struct buf *statement(struct drover *d, const char *words)
 {
 	buf_clear(&d->statement);
-	put(&d->statement, words);
+	buf_put_text(&d->statement, words);
 	return &d->statement;
 }
 
 static void put_columns(struct buf *b, const struct data_table *t)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++) {
-		put(b, i ? ", " : "");
+		buf_put_text(b, i ? ", " : "");
 		sql_put_name(b, SQL_OF_DROVER, t->columns[i].name);
 	}
 }
@@ -346,17 +341,17 @@ static void make_insert(struct drover *d, const struct data_table *t, bool again
 	struct buf *b = statement(d, again ? "INSERT OR ABORT INTO " : "INSERT INTO ");
 
 	sql_put_name(b, SQL_OF_DROVER, t->name);
-	put(b, " (");
+	buf_put_text(b, " (");
 	put_columns(b, t);
-	put(b, ") VALUES ");
+	buf_put_text(b, ") VALUES ");
 	for (uint32_t i = 0; i < t->columns_n; i++)
-		put(b, i ? ",?" : "(?");
-	put(b, ")");
+		buf_put_text(b, i ? ",?" : "(?");
+	buf_put_text(b, ")");
 	if (!again)
 		return;
-	put(b, " ON CONFLICT (");
+	buf_put_text(b, " ON CONFLICT (");
 	sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
-	put(b, ") DO NOTHING");
+	buf_put_text(b, ") DO NOTHING");
 }
 
 static int insert(struct drover *d, const struct data_table *t, uint32_t rows_n, uint64_t *bytes,
@@ -439,7 +434,7 @@ static void make_select(struct drover *d, const struct data_table *t)
 	struct buf *b = statement(d, "SELECT ");
 
 	put_columns(b, t);
-	put(b, " FROM ");
+	buf_put_text(b, " FROM ");
 	sql_put_name(b, SQL_OF_DROVER, t->name);
 }
 
@@ -476,9 +471,9 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 	uint32_t columns[SCHEMA_COLUMNS_MAX], n = sql_updated_columns(t, columns);
 	sql_put_name(statement(d, "UPDATE "), SQL_OF_DROVER, t->name);
 	for (uint32_t i = 0; i < n; i++) {
-		put(&d->statement, i ? ", " : " SET ");
+		buf_put_text(&d->statement, i ? ", " : " SET ");
 		sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[columns[i]].name);
-		put(&d->statement, " = ?");
+		buf_put_text(&d->statement, " = ?");
 		add_value(d, t, columns[i], &cells[columns[i]]);
 	}
 	add_where_key(d, rows, row);
@@ -522,13 +517,13 @@ static int read_page(struct drover *d, const struct data_table *t, uint64_t skip
 
 	make_select(d, t);
 	if (skipped && !t->keyless) {
-		put(b, " WHERE (");
+		buf_put_text(b, " WHERE (");
 		sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
 		for (uint32_t i = 0; i < t->primary.n; i++)
-			put(b, i ? ", ?" : ") > (?");
-		put(b, ")");
+			buf_put_text(b, i ? ", ?" : ") > (?");
+		buf_put_text(b, ")");
 	}
-	put(b, t->keyless ? " ORDER BY _rowid_" : " ORDER BY ");
+	buf_put_text(b, t->keyless ? " ORDER BY _rowid_" : " ORDER BY ");
 	if (!t->keyless)
 		sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
 	buf_printf(b, " LIMIT %u OFFSET %llu", rows_n,

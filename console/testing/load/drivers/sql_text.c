@@ -52,11 +52,6 @@ static const char *const shapes[][2] = {
 	[GEOMETRY_COLLECTION] = {"GEOMETRYCOLLECTION", "JSONB"},
 };
 
-static void put_word(struct buf *b, const char *word)
-{
-	buf_append(b, word, strlen(word));
-}
-
 /* Between two of `quote`, which is doubled inside. */
 static void put_quoted(struct buf *b, const char *text, char quote, bool double_backslash)
 {
@@ -78,7 +73,7 @@ void sql_put_names(struct buf *b, enum sql_dialect d, const struct data_table *t
 		   const struct data_columns *columns)
 {
 	for (uint32_t i = 0; i < columns->n; i++) {
-		put_word(b, i ? ", " : "");
+		buf_put_text(b, i ? ", " : "");
 		sql_put_name(b, d, t->columns[columns->at[i]].name);
 	}
 }
@@ -87,12 +82,12 @@ void sql_put_where_key(struct buf *b, enum sql_dialect d, const struct data_tabl
 		       uint32_t first)
 {
 	for (uint32_t i = 0; i < t->primary.n; i++) {
-		put_word(b, i ? " AND " : " WHERE ");
+		buf_put_text(b, i ? " AND " : " WHERE ");
 		sql_put_name(b, d, t->columns[t->primary.at[i]].name);
 		if (d == SQL_OF_POSTGRESQL)
 			buf_printf(b, " = $%u", first + i);
 		else
-			put_word(b, " = ?");
+			buf_put_text(b, " = ?");
 	}
 }
 
@@ -117,18 +112,18 @@ void sql_put_text(struct buf *b, enum sql_dialect d, const char *text)
 
 	/* PostgreSQL: whatever standard_conforming_strings is. */
 	if (d == SQL_OF_POSTGRESQL && backslash)
-		put_word(b, "E");
+		buf_put_text(b, "E");
 	put_quoted(b, text, '\'', backslash && d != SQL_OF_DROVER);
 }
 
 static void put_values(struct buf *b, enum sql_dialect d, const struct data_type *type)
 {
-	put_word(b, type->kind == DATA_SET ? "SET" : "ENUM");
+	buf_put_text(b, type->kind == DATA_SET ? "SET" : "ENUM");
 	for (uint32_t i = 0; i < type->values_n; i++) {
-		put_word(b, i ? "," : "(");
+		buf_put_text(b, i ? "," : "(");
 		sql_put_text(b, d, type->values[i]);
 	}
-	put_word(b, ")");
+	buf_put_text(b, ")");
 }
 
 bool sql_list_is_json(const struct data_type *type)
@@ -143,16 +138,16 @@ static void put_type_of(struct buf *b, enum sql_dialect d, const struct data_typ
 	const char *word = types[type->kind][d];
 
 	if (type->kind == DATA_DECIMAL && d == SQL_OF_DROVER && type->precision > DROVER_DIGITS_MAX)
-		put_word(b, "TEXT");
+		buf_put_text(b, "TEXT");
 	else if (type->kind == DATA_DECIMAL)
 		buf_printf(b, "%s(%u,%u)", d == SQL_OF_POSTGRESQL ? "NUMERIC" : "DECIMAL",
 			   type->precision, type->scale);
 	else if (type->kind == DATA_GEOMETRY && d != SQL_OF_DROVER)
-		put_word(b, shapes[type->geometry][d]);
+		buf_put_text(b, shapes[type->geometry][d]);
 	else if (type->kind == DATA_ARRAY && d == SQL_OF_POSTGRESQL && sql_list_is_json(type))
-		put_word(b, "JSONB");
+		buf_put_text(b, "JSONB");
 	else if (type->kind == DATA_ARRAY && d == SQL_OF_POSTGRESQL)
-		put_type_of(b, d, type->element), put_word(b, "[]");
+		put_type_of(b, d, type->element), buf_put_text(b, "[]");
 	else if (!word[0])
 		put_values(b, d, type);
 	for (; *word; word++) {
@@ -188,14 +183,14 @@ void sql_put_type(struct buf *b, enum sql_dialect d, const struct data_table *t,
 	if (type.is_unsigned && d == SQL_OF_POSTGRESQL && type.kind != DATA_BIG_INT)
 		type.kind++;
 	if (type.kind == DATA_TEXT && needs_length)
-		put_word(b, "VARCHAR(255)");
+		buf_put_text(b, "VARCHAR(255)");
 	else if (kind == CELL_BYTES && d != SQL_OF_POSTGRESQL && (type.length || needs_length))
 		buf_printf(b, "VARBINARY(%u)", type.length ? type.length : 255);
 	else if (kind == CELL_INT && d == SQL_OF_DROVER && !(flags & SQL_BY_MYSQL_PORT) &&
 		 t->primary.n == 1 && column == t->key)
-		put_word(b, "INTEGER"); /* the only type whose key needs no index of its own */
+		buf_put_text(b, "INTEGER"); /* the only type whose key needs no index of its own */
 	else if (type.is_unsigned && d != SQL_OF_POSTGRESQL)
-		put_type_of(b, d, &type), put_word(b, " UNSIGNED");
+		put_type_of(b, d, &type), buf_put_text(b, " UNSIGNED");
 	else
 		put_type_of(b, d, &type);
 }

@@ -165,15 +165,10 @@ static int run_sql(struct source *s, const char *text, json_t **ret_rows, struct
 
 /* --- statements --- */
 
-static void put(struct buf *b, const char *words)
-{
-	buf_append(b, words, strlen(words));
-}
-
 static struct buf *statement(struct mysql *m, const char *words)
 {
 	buf_clear(&m->text);
-	put(&m->text, words);
+	buf_put_text(&m->text, words);
 	return &m->text;
 }
 

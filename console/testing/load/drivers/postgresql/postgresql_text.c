@@ -27,11 +27,6 @@ static bool is_shape(const struct data_type *type)
 	return type->kind == DATA_GEOMETRY && type->geometry != GEOMETRY_COLLECTION;
 }
 
-static void put_word(struct buf *b, const char *word)
-{
-	buf_append(b, word, strlen(word));
-}
-
 static void put_shape(struct buf *b, enum data_geometry kind, struct slice json)
 {
 	static const char mark[] = "\"coordinates\":";
@@ -41,9 +36,9 @@ static void put_shape(struct buf *b, enum data_geometry kind, struct slice json)
 
 	for (at = at ? at + sizeof mark - 1 : end; at < end; at++) {
 		if (*at == '[' && depth < 4)
-			put_word(b, shapes[kind].begin[depth++]);
+			buf_put_text(b, shapes[kind].begin[depth++]);
 		else if (*at == ']' && depth > 0)
-			put_word(b, shapes[kind].end[--depth]);
+			buf_put_text(b, shapes[kind].end[--depth]);
 		else if (*at == '}')
 			return;
 		else
@@ -59,18 +54,18 @@ static void put_part(struct buf *b, const struct data_type *type, const struct c
 	struct buf plain;
 
 	if (c->kind == CELL_NULL) {
-		put_word(b, "NULL");
+		buf_put_text(b, "NULL");
 		return;
 	}
 	buf_init(&plain, b->max);
 	postgresql_put(&plain, type, c);
-	put_word(b, "\"");
+	buf_put_text(b, "\"");
 	for (size_t i = 0; i < plain.len; i++) {
 		if (plain.data[i] == '"' || plain.data[i] == '\\')
-			put_word(b, "\\");
+			buf_put_text(b, "\\");
 		buf_append(b, &plain.data[i], 1);
 	}
-	put_word(b, "\"");
+	buf_put_text(b, "\"");
 	b->failed |= plain.failed;
 	buf_done(&plain);
 }
@@ -80,16 +75,16 @@ static void put_list(struct buf *b, const struct data_type *type, const struct c
 	const struct data_type *element = type->element ? type->element : &text_type;
 	enum cell_kind kind = cell_kind_of(element->kind);
 
-	put_word(b, "{");
+	buf_put_text(b, "{");
 	for (size_t i = 0; i < c->list.n; i++) {
 		if (i)
-			put_word(b, ",");
+			buf_put_text(b, ",");
 		if ((kind == CELL_INT || kind == CELL_BOOL) && c->list.p[i].kind == kind)
 			cell_sql(b, element, &c->list.p[i]);
 		else
 			put_part(b, element, &c->list.p[i]);
 	}
-	put_word(b, "}");
+	buf_put_text(b, "}");
 }
 
 void postgresql_put(struct buf *b, const struct data_type *type, const struct cell *c)
@@ -102,7 +97,7 @@ void postgresql_put(struct buf *b, const struct data_type *type, const struct ce
 		put_shape(b, type->geometry, c->s);
 	} else {
 		if (c->kind == CELL_BYTES)
-			put_word(b, "\\x");
+			buf_put_text(b, "\\x");
 		cell_sql(b, type, c);
 	}
 }
@@ -134,7 +129,7 @@ void postgresql_put_field(struct buf *b, struct buf *scratch, const struct data_
 {
 	switch (c->kind) {
 	case CELL_NULL:
-		put_word(b, "\\N");
+		buf_put_text(b, "\\N");
 		break;
 	case CELL_TEXT:
 		put_escaped(b, c->s);
@@ -184,15 +179,15 @@ static int parse_shape(const struct data_type *type, struct slice text, struct p
 	for (size_t i = 0; i < text.n; i++) {
 		char c = (char)text.p[i];
 		if (c == '(')
-			put_word(&json, ring && depth++ == 0 ? "[[" : "[");
+			buf_put_text(&json, ring && depth++ == 0 ? "[[" : "[");
 		else if (c == ')')
-			put_word(&json, ring && --depth == 0 ? "]]" : "]");
+			buf_put_text(&json, ring && --depth == 0 ? "]]" : "]");
 		else if (c == '{' || c == '}')
-			put_word(&json, c == '{' ? "[" : "]");
+			buf_put_text(&json, c == '{' ? "[" : "]");
 		else if (c != '"')
 			buf_append(&json, &c, 1);
 	}
-	put_word(&json, "}");
+	buf_put_text(&json, "}");
 	int rc = buf_ok(&json) ? cell_parse(type, buf_slice(&json), space, ret_cell, e)
 			       : err_set(e, ERR_NOMEM, "out of memory for a value");
 	buf_done(&json);
