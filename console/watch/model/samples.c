@@ -2,6 +2,7 @@
  * text. */
 #include "console/watch/model/model_state.h"
 
+#include "common/array.h"
 #include "console/text/text.h"
 
 #include <assert.h>
@@ -195,21 +196,6 @@ static void make_room(struct track *t, uint64_t now_us, size_t most)
 
 /* --- storing --- */
 
-static bool grow(struct track *t)
-{
-	size_t room = t->room ? 2 * t->room : 64;
-	struct sample **samples;
-
-	if (t->n < t->room)
-		return true;
-	samples = realloc(t->samples, room * sizeof *samples);
-	if (!samples)
-		return false;
-	t->samples = samples;
-	t->room = room;
-	return true;
-}
-
 /* Returns how many samples of this size each node may have. */
 static size_t samples_max(const struct model *m, const struct draft *d)
 {
@@ -262,7 +248,7 @@ void keep_draft(struct model *m, struct track *t)
 		make_room(t, m->end_us, most);
 		before = track_last(t);
 	}
-	s = grow(t) ? copy_of(&m->draft) : NULL;
+	s = ARRAY_RESERVE(t->samples, t->room, t->n + 1) ? copy_of(&m->draft) : NULL;
 	if (!s)
 		return;
 	t->samples[t->n++] = s;
@@ -275,7 +261,7 @@ static bool prepend(struct track *t, struct sample *take_sample)
 {
 	if (!take_sample)
 		return false;
-	if (!grow(t)) {
+	if (!ARRAY_RESERVE(t->samples, t->room, t->n + 1)) {
 		sample_free(take_sample);
 		return false;
 	}

@@ -1,5 +1,6 @@
 #include "console/testing/load/drivers/drover.h"
 
+#include "common/array.h"
 #include "common/mysql/marks.h"
 #include "console/client/address.h"
 #include "console/testing/load/datagen/number.h"
@@ -106,12 +107,9 @@ static void clear_values(struct drover *d)
 static int make_room(struct drover *d, size_t values_n, struct err *e)
 {
 	clear_values(d);
-	if (values_n <= d->values_max)
-		return 0;
-	free(d->values);
-	d->values = malloc(values_n * sizeof *d->values);
-	d->values_max = d->values ? values_n : 0;
-	return d->values ? 0 : err_set(e, ERR_NOMEM, "no memory for a batch");
+	if (!ARRAY_RESERVE(d->values, d->values_max, values_n))
+		return err_set(e, ERR_NOMEM, "no memory for a batch");
+	return 0;
 }
 
 /* Texts are copied one after the other; end_values sets their addresses when all are there. */

@@ -2,6 +2,7 @@
  * nodes and sends waiting requests together; each is a caller of its own. */
 #include "console/testing/load/drivers/drover_link.h"
 
+#include "common/array.h"
 #include "common/client_json.h"
 #include "console/cli/cli.h"
 #include "console/client/sql_connection.h"
@@ -20,7 +21,7 @@ struct connection {
 	bool has_read; /* until then its session does not know what earlier connections wrote */
 	/* The last request and its result: */
 	struct client_statement *statements;
-	uint32_t statements_max;
+	size_t statements_max;
 	struct value *values;
 	size_t values_max;
 };
@@ -147,12 +148,7 @@ static int make_statements(struct connection *c, const struct drover_statement *
 {
 	uint32_t rows_n = s->rows_n ? s->rows_n : 1;
 
-	if (rows_n > c->statements_max) {
-		free(c->statements);
-		c->statements = malloc(rows_n * sizeof *c->statements);
-		c->statements_max = c->statements ? rows_n : 0;
-	}
-	if (!c->statements)
+	if (!ARRAY_RESERVE(c->statements, c->statements_max, rows_n))
 		return err_set(e, ERR_NOMEM, "no memory for a batch");
 	for (uint32_t i = 0; i < rows_n; i++) {
 		c->statements[i] = (struct client_statement){
@@ -181,13 +177,8 @@ static int read_answer(struct connection *c, const struct sql_answer *a, struct 
 	if (r.truncated)
 		return err_set(e, ERR_LIMIT, "the result has more rows than the node returns");
 	size_t values_n = r.rows_n * r.columns_n;
-	if (values_n > c->values_max) {
-		free(c->values);
-		c->values = malloc(values_n * sizeof *c->values);
-		c->values_max = c->values ? values_n : 0;
-		if (!c->values)
-			return err_set(e, ERR_NOMEM, "no memory for an answer");
-	}
+	if (!ARRAY_RESERVE(c->values, c->values_max, values_n))
+		return err_set(e, ERR_NOMEM, "no memory for an answer");
 	for (size_t i = 0; i < values_n; i++)
 		c->values[i] = value_get(&r.values);
 	if (!rd_ok(&r.values))
