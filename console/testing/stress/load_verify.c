@@ -194,13 +194,24 @@ static int check_row(struct load *l, bool earlier, struct rd *values, int64_t *r
 	return 0;
 }
 
-static int first_result(const struct sql_answer *answer, uint32_t columns,
-			struct sql_result *ret_result, struct err *e)
+/* A linearizable read of all rows of a query. *ret_result points into *body. */
+static int read_rows(struct load *l, const struct client_statement *query, uint32_t columns,
+		     uint64_t deadline_ms, struct buf *body, struct sql_result *ret_result,
+		     struct err *e)
 {
+	const struct client_request r = {.namespace = l->namespace,
+					 .mode = SQL_READ,
+					 .level = SQL_LINEARIZABLE,
+					 .max_rows = SQL_ALL_ROWS,
+					 .timeout_ms = l->o.timeout_ms,
+					 .statements = query,
+					 .statements_n = 1};
+	struct sql_answer answer;
+	int rc = insist(l->workers, &r, deadline_ms, body, &answer, e);
 
-	if (!sql_first_rows(answer, ret_result) || ret_result->columns_n != columns)
-		return err_set(e, ERR_PROTOCOL, "the result has unexpected columns");
-	return 0;
+	if (!rc && (!sql_first_rows(&answer, ret_result) || ret_result->columns_n != columns))
+		rc = err_set(e, ERR_PROTOCOL, "the result has unexpected columns");
+	return rc;
 }
 
 static int scan_keys(struct load *l, bool earlier, uint64_t deadline_ms, struct buf *body,
@@ -210,14 +221,6 @@ static int scan_keys(struct load *l, bool earlier, uint64_t deadline_ms, struct 
 	struct value params[2];
 	struct client_statement st = {
 		.text = slice_str(l->sql_scan), .params = params, .params_n = 2};
-	struct client_request r = {.namespace = l->namespace,
-				   .mode = SQL_READ,
-				   .level = SQL_LINEARIZABLE,
-				   .max_rows = SQL_ALL_ROWS,
-				   .timeout_ms = l->o.timeout_ms,
-				   .statements = &st,
-				   .statements_n = 1};
-	struct sql_answer answer;
 	struct sql_result result;
 
 	if (limit > 10000)
@@ -227,9 +230,7 @@ static int scan_keys(struct load *l, bool earlier, uint64_t deadline_ms, struct 
 	do {
 		params[0] = value_int(key);
 		params[1] = value_int(limit);
-		int rc = insist(l->workers, &r, deadline_ms, body, &answer, e);
-		if (!rc)
-			rc = first_result(&answer, 4, &result, e);
+		int rc = read_rows(l, &st, 4, deadline_ms, body, &result, e);
 		for (uint64_t i = 0; !rc && i < result.rows_n; i++)
 			rc = check_row(l, earlier, &result.values, &key, e);
 		if (rc)
@@ -241,19 +242,9 @@ static int scan_keys(struct load *l, bool earlier, uint64_t deadline_ms, struct 
 static int scan_hot(struct load *l, uint64_t deadline_ms, struct buf *body, struct err *e)
 {
 	struct client_statement st = {.text = slice_str(l->sql_scan_hot)};
-	struct client_request r = {.namespace = l->namespace,
-				   .mode = SQL_READ,
-				   .level = SQL_LINEARIZABLE,
-				   .max_rows = SQL_ALL_ROWS,
-				   .timeout_ms = l->o.timeout_ms,
-				   .statements = &st,
-				   .statements_n = 1};
-	struct sql_answer answer;
 	struct sql_result result = {0};
 
-	int rc = insist(l->workers, &r, deadline_ms, body, &answer, e);
-	if (!rc)
-		rc = first_result(&answer, 2, &result, e);
+	int rc = read_rows(l, &st, 2, deadline_ms, body, &result, e);
 	if (!rc && result.truncated)
 		rc = err_set(e, ERR_LIMIT, "--hot-keys is larger than the nodes' setting rows");
 	for (uint64_t i = 0; !rc && i < result.rows_n; i++) {
