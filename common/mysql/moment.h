@@ -27,8 +27,6 @@ struct moment {
  * UTC. false: it is none, or there is no such day. */
 bool moment_read(struct slice text, struct moment *ret);
 struct slice moment_without_offset(struct slice text);
-/* For comparisons every month has 31 days: programs end their ranges with 2024-04-31. */
-bool moment_read_bound(struct slice text, struct moment *ret);
 /* 20240105, 240105, 20240105101112. `micro` and `digits` of the number's fraction. */
 bool moment_of_number(int64_t number, struct moment *ret);
 /* A time ("10:11:12", "1 10:11", "101112"), or the time of a date with one. Longer times than
@@ -46,9 +44,10 @@ enum moment_rule {
 	/* A part has any number of digits, any sign can precede the hour, and an invalid date with
 	 * a time is not a time either. */
 	MOMENT_REVISED = 1,
-	MOMENT_ROUNDS = 2,  /* by the seventh digit of the fraction */
-	MOMENT_TIME = 4,    /* as moment_read_time, but a date before the time is kept */
-	MOMENT_BOUND = 8,   /* as moment_read_bound */
+	MOMENT_ROUNDS = 2, /* by the seventh digit of the fraction */
+	MOMENT_TIME = 4,   /* as moment_read_time, but a date before the time is kept */
+	/* For comparisons every month has 31 days: programs end their ranges with 2024-04-31. */
+	MOMENT_BOUND = 8,
 	MOMENT_NUMBER = 16, /* the string is a number without an exponent */
 	MOMENT_WHOLE = 32,  /* a date has no MOMENT_SUFFIX_SIGNIFICANT; from feature level 5 on */
 };

@@ -218,11 +218,6 @@ bool moment_read(struct slice text, struct moment *ret)
 	return read_date(text, 0, ret);
 }
 
-bool moment_read_bound(struct slice text, struct moment *ret)
-{
-	return read_date(text, MOMENT_BOUND, ret);
-}
-
 /* Skips the digits and separators of a date. Returns how many of its six parts it has. */
 static int skip_parts(struct moment_reader *r)
 {

@@ -277,7 +277,7 @@ static int work_under_faults(struct check *c, struct err *e)
 static int judge(struct check *c, struct err *e)
 {
 	struct fault_run *r = c->faults;
-	int rc = workloads_judge(r->workloads, NULL, r->verdicts, e);
+	int rc = workloads_judge(r->workloads, r->verdicts, e);
 
 	if (rc)
 		return rc;

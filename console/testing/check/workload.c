@@ -579,8 +579,8 @@ static void add_odd(const struct workload *w, struct judgement *j)
 	snprintf(j->summary, sizeof j->summary, "%.400s", w->odd.text);
 }
 
-int workloads_judge(struct workloads *ws, const struct verdict_limits *limits,
-		    struct workload_verdict ret_verdicts[WORKLOADS], struct err *e)
+int workloads_judge(struct workloads *ws, struct workload_verdict ret_verdicts[WORKLOADS],
+		    struct err *e)
 {
 	int rc = 0;
 
@@ -589,7 +589,7 @@ int workloads_judge(struct workloads *ws, const struct verdict_limits *limits,
 		struct workload_verdict *v = &ret_verdicts[kind];
 		struct err own = {0};
 		*v = (struct workload_verdict){.name = w->name, .path = w->path};
-		int failed = history_judge(w->history, limits, &v->judgement, &own);
+		int failed = history_judge(w->history, NULL, &v->judgement, &own);
 		if (failed) {
 			v->judgement.verdict = VERDICT_UNDECIDED;
 			snprintf(v->judgement.summary, sizeof v->judgement.summary, "%.500s",

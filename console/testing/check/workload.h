@@ -105,7 +105,7 @@ int workloads_stop(struct workloads *w, uint32_t patience_ms, struct err *e);
 /* Judges each workload. An impossible answer (a row is missing, or an update of an existing row
  * changed none) is a violation too, without an explanation. Fails if a history cannot be judged at
  * all (e names its file). Call judgement_done for each result. */
-int workloads_judge(struct workloads *w, const struct verdict_limits *limits,
-		    struct workload_verdict ret_verdicts[WORKLOADS], struct err *e);
+int workloads_judge(struct workloads *w, struct workload_verdict ret_verdicts[WORKLOADS],
+		    struct err *e);
 
 #endif

@@ -46,7 +46,7 @@ struct sample {
 	uint64_t rss_bytes;
 	uint64_t log_bytes;
 	uint32_t commits; /* number of commits in the interval of the next three values */
-	uint32_t commit_p50_us, commit_p99_us, commit_max_us;
+	uint32_t commit_p50_us, commit_p99_us;
 	uint64_t syncs;			   /* of the log, since the agent's start */
 	uint32_t sync_p50_us, sync_p99_us; /* of the newest syncs */
 	char sync_state[16];		   /* "leader", "synced", … */

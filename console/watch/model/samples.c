@@ -134,7 +134,6 @@ static void fold(struct sample *into, const struct sample *older, uint64_t older
 	into->commits += older->commits;
 	KEEP_WORST(into, older, commit_p50_us);
 	KEEP_WORST(into, older, commit_p99_us);
-	KEEP_WORST(into, older, commit_max_us);
 	KEEP_WORST(into, older, sync_p50_us);
 	KEEP_WORST(into, older, sync_p99_us);
 	KEEP_WORST(into, older, rss_bytes);

@@ -76,7 +76,6 @@ static void take_numbers(struct sample *s, const json_t *status)
 		s->commits = json_field_count32(commits, "count");
 		s->commit_p50_us = json_field_count32(commits, "p50");
 		s->commit_p99_us = json_field_count32(commits, "p99");
-		s->commit_max_us = json_field_count32(commits, "max");
 	}
 }
 

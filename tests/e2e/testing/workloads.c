@@ -75,7 +75,7 @@ static int judge(struct err *e)
 {
 	struct workload_verdict verdicts[WORKLOADS];
 	struct workload_counts counts[WORKLOADS];
-	int rc = workloads_judge(workloads, NULL, verdicts, e);
+	int rc = workloads_judge(workloads, verdicts, e);
 
 	workloads_counts(workloads, counts);
 	for (unsigned i = 0; i < WORKLOADS; i++) {

@@ -81,13 +81,13 @@ struct buf *postgresql_statement(struct postgresql *p, const char *words)
 	return &p->text;
 }
 
-static int run(struct postgresql *p, void **ret_result, struct err *e)
+static int run(struct postgresql *p, struct err *e)
 {
 	const char *text = buf_str(&p->text);
 
 	if (!buf_ok(&p->text))
 		return err_set(e, ERR_NOMEM, "no memory for a statement");
-	return pg_run(&p->link, text, ret_result, e);
+	return pg_run(&p->link, text, NULL, e);
 }
 
 /* --- tables --- */
@@ -226,7 +226,7 @@ static int drop(struct source *s, const struct data_table *t, struct err *e)
 	if (p->missing)
 		return 0;
 	sql_put_name(postgresql_statement(p, "DROP TABLE IF EXISTS "), SQL_OF_POSTGRESQL, t->name);
-	return run(p, NULL, e) ? postgresql_fail(t, e) : 0;
+	return run(p, e) ? postgresql_fail(t, e) : 0;
 }
 
 void postgresql_put_columns(struct buf *b, const struct data_table *t)
@@ -289,7 +289,7 @@ static int write_new(struct postgresql *p, const struct source_batch *batch, uin
 		buf_append(b, " (", 2);
 		postgresql_put_columns(b, t);
 		buf_printf(b, ") FROM STDIN");
-		rc = run(p, NULL, e);
+		rc = run(p, e);
 		if (rc == 0)
 			rc = copy_rows(p, batch, from, left < most ? left : most, bytes, e);
 	}
@@ -314,7 +314,7 @@ static int write_missing(struct postgresql *p, const struct source_batch *batch,
 	buf_printf(b, " FROM ");
 	sql_put_name(b, SQL_OF_POSTGRESQL, t->name);
 	buf_printf(b, " WITH NO DATA; COPY pg_temp.drover_again FROM STDIN");
-	rc = run(p, NULL, e);
+	rc = run(p, e);
 	if (rc == 0)
 		rc = copy_rows(p, batch, 0, batch->n, bytes, e);
 	if (rc == 0) {
@@ -331,7 +331,7 @@ static int write_missing(struct postgresql *p, const struct source_batch *batch,
 			buf_put_text(b, ")");
 		}
 		buf_put_text(b, " DO NOTHING; COMMIT");
-		rc = run(p, NULL, e);
+		rc = run(p, e);
 	}
 	if (rc)
 		postgresql_end(p, "ROLLBACK");
