@@ -1,5 +1,7 @@
 #include "console/testing/load/drivers/kafka_proto.h"
 
+#include "common/proto/wire.h"
+
 #include <ctype.h>
 #include <string.h>
 
@@ -124,44 +126,19 @@ void kafka_proto(const struct data_table *t, struct buf *b)
 
 #define VARINT_MAX 10
 
-static size_t varint(uint8_t *to, uint64_t v)
-{
-	size_t n = 0;
-
-	for (; v > 127; v >>= 7)
-		to[n++] = (uint8_t)(v | 128);
-	to[n++] = (uint8_t)v;
-	return n;
-}
-
-static void put_varint(struct buf *b, uint64_t v)
-{
-	uint8_t *to = buf_reserve(b, VARINT_MAX);
-
-	if (to)
-		b->len += varint(to, v);
-}
-
 /* Puts the length of what follows `at` in front of it. */
 static void put_length(struct buf *b, size_t at)
 {
 	uint8_t length[VARINT_MAX];
-	size_t n = varint(length, b->len - at);
+	struct buf encoded = {.data = length, .cap = sizeof length, .max = sizeof length};
 
+	wire_varint(&encoded, b->len - at);
+	size_t n = encoded.len;
 	if (!buf_reserve(b, n))
 		return;
 	memmove(b->data + at + n, b->data + at, b->len - at);
 	memcpy(b->data + at, length, n);
 	b->len += n;
-}
-
-static void put_little_endian(struct buf *b, uint64_t v, size_t n)
-{
-	uint8_t *to = buf_reserve(b, n);
-
-	for (size_t i = 0; to && i < n; i++)
-		to[i] = (uint8_t)(v >> (8 * i));
-	b->len += to ? n : 0;
 }
 
 static void put_timestamp(struct buf *b, int64_t us)
@@ -173,12 +150,12 @@ static void put_timestamp(struct buf *b, int64_t us)
 		seconds--;
 	}
 	if (seconds) {
-		put_varint(b, 1 << 3 | WIRE_VARINT);
-		put_varint(b, (uint64_t)seconds);
+		wire_varint(b, 1 << 3 | WIRE_VARINT);
+		wire_varint(b, (uint64_t)seconds);
 	}
 	if (rest) {
-		put_varint(b, 2 << 3 | WIRE_VARINT);
-		put_varint(b, (uint64_t)rest * 1000);
+		wire_varint(b, 2 << 3 | WIRE_VARINT);
+		wire_varint(b, (uint64_t)rest * 1000);
 	}
 }
 
@@ -193,15 +170,15 @@ static void put_value(struct buf *b, const struct data_type *type, const struct 
 	switch (form) {
 	case FORM_BOOL:
 	case FORM_INT:
-		put_varint(b, (uint64_t)c->i);
+		wire_varint(b, (uint64_t)c->i);
 		return;
 	case FORM_FLOAT:
 		memcpy(&bits32, &single, sizeof(bits32));
-		put_little_endian(b, bits32, 4);
+		wire_u32(b, bits32);
 		return;
 	case FORM_DOUBLE:
 		memcpy(&bits64, &c->r, sizeof(bits64));
-		put_little_endian(b, bits64, 8);
+		wire_u64(b, bits64);
 		return;
 	case FORM_BYTES:
 		buf_append(b, c->s.p, c->s.n);
@@ -223,14 +200,14 @@ static void put_array(struct buf *b, const struct data_type *element, uint32_t f
 	size_t at = 0;
 
 	if (c->list.n && wire != WIRE_BYTES) { /* packed */
-		put_varint(b, field << 3 | WIRE_BYTES);
+		wire_varint(b, field << 3 | WIRE_BYTES);
 		at = b->len;
 	}
 	for (size_t i = 0; i < c->list.n; i++) {
 		if (c->list.p[i].kind == CELL_NULL)
 			continue;
 		if (wire == WIRE_BYTES)
-			put_varint(b, field << 3 | WIRE_BYTES);
+			wire_varint(b, field << 3 | WIRE_BYTES);
 		put_value(b, element, &c->list.p[i]);
 	}
 	if (at)
@@ -243,8 +220,8 @@ void kafka_proto_put(struct buf *b, const struct data_table *t, const struct cel
 		const struct data_type *type = &t->columns[i].type;
 		if (cells[i].kind == CELL_NULL) {
 			if (null_field(t, i)) {
-				put_varint(b, null_field(t, i) << 3 | WIRE_VARINT);
-				put_varint(b, 1);
+				wire_varint(b, null_field(t, i) << 3 | WIRE_VARINT);
+				wire_varint(b, 1);
 			}
 			continue;
 		}
@@ -252,7 +229,7 @@ void kafka_proto_put(struct buf *b, const struct data_table *t, const struct cel
 			put_array(b, type->element, i + 1, &cells[i]);
 			continue;
 		}
-		put_varint(b, (i + 1) << 3 | forms[form_of(type)].wire);
+		wire_varint(b, (i + 1) << 3 | forms[form_of(type)].wire);
 		put_value(b, type, &cells[i]);
 	}
 }
