@@ -5,7 +5,6 @@
 #include "common/array.h"
 #include "common/client_json.h"
 #include "console/cli/cli.h"
-#include "console/client/sql_connection.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -13,18 +12,6 @@
 #include <string.h>
 
 #define NAMESPACE_MARK "?namespace="
-
-struct connection {
-	struct drover_link base;
-	struct sql_connection sql;
-	char namespace[SQL_NAMESPACE_MAX]; /* native */
-	bool has_read; /* until then its session does not know what earlier connections wrote */
-	/* The last request and its result: */
-	struct client_statement *statements;
-	size_t statements_max;
-	struct value *values;
-	size_t values_max;
-};
 
 /* The process's client. It is never freed: closing a source must not wait. */
 static struct {
@@ -54,7 +41,7 @@ static int connect_shared(const char *path, struct err *e)
 	return rc;
 }
 
-static int take_address(struct connection *c, const char *address, char *ret_path, size_t size,
+static int take_address(struct drover_link *l, const char *address, char *ret_path, size_t size,
 			struct err *e)
 {
 	const char *mark = strstr(address, NAMESPACE_MARK);
@@ -64,37 +51,37 @@ static int take_address(struct connection *c, const char *address, char *ret_pat
 	if (path_n == 0 || path_n >= size)
 		return err_set(e, ERR_INVALID,
 			       "the address names no cluster file; use /path/cluster.ini");
-	if (!namespace[0] || strlen(namespace) >= sizeof c->namespace)
+	if (!namespace[0] || strlen(namespace) >= sizeof l->native_namespace)
 		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %zu characters",
-			       sizeof c->namespace - 1);
+			       sizeof l->native_namespace - 1);
 	memcpy(ret_path, address, path_n);
 	ret_path[path_n] = 0;
-	strcpy(c->namespace, namespace);
+	strcpy(l->native_namespace, namespace);
 	return 0;
 }
 
-static int open_native(struct connection *c, const struct connect_options *o, struct err *e)
+static int open_native(struct drover_link *l, const struct connect_options *o, struct err *e)
 {
 	char path[CONF_PATH_MAX];
-	int rc = take_address(c, o->address, path, sizeof path, e);
+	int rc = take_address(l, o->address, path, sizeof path, e);
 
-	c->base.namespace = c->namespace;
+	l->namespace = l->native_namespace;
 	pthread_mutex_lock(&shared.mutex);
 	if (rc == 0)
 		rc = connect_shared(path, e);
 	if (rc == 0)
-		rc = sql_connection_open_native(&c->sql, shared.cli.client, e);
+		rc = sql_connection_open_native(&l->sql, shared.cli.client, e);
 	pthread_mutex_unlock(&shared.mutex);
 	return rc;
 }
 
-static int open_http(struct connection *c, const struct connect_options *o, struct err *e)
+static int open_http(struct drover_link *l, const struct connect_options *o, struct err *e)
 {
-	int rc = sql_connection_open_http(&c->sql, o->address, e);
+	int rc = sql_connection_open_http(&l->sql, o->address, e);
 
-	c->base.namespace = c->sql.http.path[0] ? c->sql.http.path : "main";
-	if (rc == 0 && !c->sql.version[0])
-		rc = err_set(e, ERR_PROTOCOL, "%s is not drover's HTTP port", c->sql.http.place);
+	l->namespace = l->sql.http.path[0] ? l->sql.http.path : "main";
+	if (rc == 0 && !l->sql.version[0])
+		rc = err_set(e, ERR_PROTOCOL, "%s is not drover's HTTP port", l->sql.http.place);
 	return rc;
 }
 
@@ -105,59 +92,55 @@ bool drover_link_is_http(const char *address)
 
 int drover_link_open(struct drover_link **ret_link, const struct connect_options *o, struct err *e)
 {
-	struct connection *c = calloc(1, sizeof *c);
+	struct drover_link *l = calloc(1, sizeof *l);
 
-	if (!c)
+	if (!l)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
-	c->base.http = drover_link_is_http(o->address);
-	sql_connection_init(&c->sql, &(struct sql_connection_options){.password = o->password,
+	l->http = drover_link_is_http(o->address);
+	sql_connection_init(&l->sql, &(struct sql_connection_options){.password = o->password,
 								      .timeout_ms = o->timeout_ms});
-	int rc = c->base.http ? open_http(c, o, e ? e : &(struct err){0}) : open_native(c, o, e);
+	int rc = l->http ? open_http(l, o, e ? e : &(struct err){0}) : open_native(l, o, e);
 	if (rc) {
-		drover_link_close(&c->base);
+		drover_link_close(l);
 		return rc;
 	}
-	*ret_link = &c->base;
+	*ret_link = l;
 	return 0;
 }
 
 void drover_link_close(struct drover_link *l)
 {
-	struct connection *c = (struct connection *)l;
-
-	sql_connection_done(&c->sql);
-	free(c->statements);
-	free(c->values);
-	free(c);
+	sql_connection_done(&l->sql);
+	free(l->statements);
+	free(l->values);
+	free(l);
 }
 
 void drover_link_version(struct drover_link *l, char *ret_text, size_t size)
 {
-	const struct connection *c = (struct connection *)l;
-
 	if (l->http) {
-		snprintf(ret_text, size, "%s", c->sql.version);
+		snprintf(ret_text, size, "%s", l->sql.version);
 		return;
 	}
-	json_t *status = client_get_json(shared.cli.client, 0, RPC_STATUS, c->sql.o.timeout_ms);
+	json_t *status = client_get_json(shared.cli.client, 0, RPC_STATUS, l->sql.o.timeout_ms);
 	snprintf(ret_text, size, "drover %s", json_field_text(status, "version"));
 	json_decref(status);
 }
 
-static int make_statements(struct connection *c, const struct drover_statement *s, struct err *e)
+static int make_statements(struct drover_link *l, const struct drover_statement *s, struct err *e)
 {
 	uint32_t rows_n = s->rows_n ? s->rows_n : 1;
 
-	if (!ARRAY_RESERVE(c->statements, c->statements_max, rows_n))
+	if (!ARRAY_RESERVE(l->statements, l->statements_max, rows_n))
 		return err_set(e, ERR_NOMEM, "no memory for a batch");
 	for (uint32_t i = 0; i < rows_n; i++) {
-		c->statements[i] = (struct client_statement){
+		l->statements[i] = (struct client_statement){
 			slice_str(s->text), s->values + (size_t)i * s->values_n, s->values_n};
 	}
 	return 0;
 }
 
-static int read_answer(struct connection *c, const struct sql_answer *a, struct drover_answer *ret,
+static int read_answer(struct drover_link *l, const struct sql_answer *a, struct drover_answer *ret,
 		       struct err *e)
 {
 	struct sql_result r;
@@ -169,7 +152,7 @@ static int read_answer(struct connection *c, const struct sql_answer *a, struct 
 		ret->changes = r.changes;
 		return 0;
 	}
-	if (r.truncated && c->base.http)
+	if (r.truncated && l->http)
 		return err_set(e, ERR_LIMIT,
 			       "the result has more than the %llu rows that a response over HTTP "
 			       "holds; add a LIMIT",
@@ -177,18 +160,18 @@ static int read_answer(struct connection *c, const struct sql_answer *a, struct 
 	if (r.truncated)
 		return err_set(e, ERR_LIMIT, "the result has more rows than the node returns");
 	size_t values_n = r.rows_n * r.columns_n;
-	if (!ARRAY_RESERVE(c->values, c->values_max, values_n))
+	if (!ARRAY_RESERVE(l->values, l->values_max, values_n))
 		return err_set(e, ERR_NOMEM, "no memory for an answer");
 	for (size_t i = 0; i < values_n; i++)
-		c->values[i] = value_get(&r.values);
+		l->values[i] = value_get(&r.values);
 	if (!rd_ok(&r.values))
 		return err_set(e, ERR_PROTOCOL, "malformed response");
-	*ret = (struct drover_answer){0, c->values, r.columns_n, r.rows_n};
+	*ret = (struct drover_answer){0, l->values, r.columns_n, r.rows_n};
 	return 0;
 }
 
 /* Maps errors to those of source.h. ERR_BUSY: not done in time, and certainly without effect. */
-static int code_of(const struct connection *c, const struct err *failed)
+static int code_of(const struct drover_link *l, const struct err *failed)
 {
 	switch (failed->code) {
 	case ERR_TIMEOUT:
@@ -198,11 +181,11 @@ static int code_of(const struct connection *c, const struct err *failed)
 	case ERR_LOCKED:
 		return ERR_BUSY;
 	case ERR_PROTOCOL: /* a proxy may have lost its node for a while */
-		return c->base.http && c->sql.http.status >= 500 ? ERR_CLOSED : ERR_PROTOCOL;
+		return l->http && l->sql.http.status >= 500 ? ERR_CLOSED : ERR_PROTOCOL;
 	default:
 		break;
 	}
-	if (c->base.http || failed->code == ERR_SQL) {
+	if (l->http || failed->code == ERR_SQL) {
 		if (failed->detail.reason == REASON_NO_TABLE)
 			return ERR_NOT_FOUND;
 		if (failed->detail.reason == REASON_DUPLICATE)
@@ -210,7 +193,7 @@ static int code_of(const struct connection *c, const struct err *failed)
 	}
 	bool refused = failed->code == ERR_SQL || failed->code == ERR_INVALID ||
 		       failed->code == ERR_DISK_FULL;
-	return c->base.http && refused ? ERR_REFUSED : failed->code;
+	return l->http && refused ? ERR_REFUSED : failed->code;
 }
 
 /* An estimate for the native protocol, whose client does not count them. */
@@ -226,33 +209,32 @@ static uint64_t request_bytes(const struct drover_statement *s)
 int drover_link_run(struct drover_link *l, const struct drover_statement *s,
 		    struct drover_answer *ret_answer, uint64_t *bytes, struct err *e)
 {
-	struct connection *c = (struct connection *)l;
 	struct sql_answer a;
 	struct err failed = {0};
-	int rc = make_statements(c, s, e);
+	int rc = make_statements(l, s, e);
 
 	if (rc)
 		return rc;
 	struct client_request r = {
 		.namespace = l->namespace,
 		.mode = s->writes ? SQL_WRITE : SQL_READ,
-		.level = s->writes || c->has_read ? SQL_SESSION : SQL_LINEARIZABLE,
+		.level = s->writes || l->has_read ? SQL_SESSION : SQL_LINEARIZABLE,
 		.flags = s->writes && !l->returning ? SQL_BRIEF : 0,
 		.step = l->step,
 		.max_rows = SQL_ALL_ROWS,
-		.timeout_ms = c->sql.o.timeout_ms,
-		.statements = c->statements,
+		.timeout_ms = l->sql.o.timeout_ms,
+		.statements = l->statements,
 		.statements_n = s->rows_n ? s->rows_n : 1,
 	};
 	if (l->step == SQL_STEP_COMMIT || l->step == SQL_STEP_ROLLBACK)
 		r.statements_n = 0;
-	rc = failed.code = sql_connection_run(&c->sql, &r, &a, &failed);
+	rc = failed.code = sql_connection_run(&l->sql, &r, &a, &failed);
 	if (bytes)
-		*bytes += l->http ? c->sql.sent_bytes : request_bytes(s);
-	l->failed_row = s->rows_n ? c->sql.failed_statement : 0;
+		*bytes += l->http ? l->sql.sent_bytes : request_bytes(s);
+	l->failed_row = s->rows_n ? l->sql.failed_statement : 0;
 	if (rc)
-		return err_because(e, code_of(c, &failed), failed.detail.reason, NULL, "%s",
+		return err_because(e, code_of(l, &failed), failed.detail.reason, NULL, "%s",
 				   failed.text);
-	c->has_read |= !s->writes;
-	return read_answer(c, &a, ret_answer, e);
+	l->has_read |= !s->writes;
+	return read_answer(l, &a, ret_answer, e);
 }

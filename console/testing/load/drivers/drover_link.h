@@ -1,12 +1,11 @@
-/* drover's own two ways to it, as one: its protocol for clients (common/client.h), and its API over
- * HTTP (drover-http(7)).
+/* The load tester's connection to drover over the native protocol or HTTP (sql_connection.h).
  *
  * A statement runs once for each row of values, all in one transaction. Errors are those of
  * source.h. Threads: one at a time for each link. */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_DRIVERS_DROVER_LINK_H
 #define DROVER_CONSOLE_TESTING_LOAD_DRIVERS_DROVER_LINK_H
 
-#include "common/proto/sql.h"
+#include "console/client/sql_connection.h"
 #include "console/testing/load/drivers/source.h"
 
 /* What fits into one request of any node that has not lowered request_mb, which is 16. */
@@ -35,8 +34,16 @@ struct drover_link {
 	uint32_t failed_row;   /* of the last statement, from 1; 0: not known */
 	/* Set by the user of the link, for the next statements. Native only. */
 	bool returning; /* the rows of a write's RETURNING clause are wanted */
-	enum sql_step
-		step; /* of an interactive transaction; COMMIT and ROLLBACK have the text "" */
+	/* Of an interactive transaction; COMMIT and ROLLBACK have the text "". */
+	enum sql_step step;
+
+	/* Private: */
+	struct sql_connection sql;
+	char native_namespace[SQL_NAMESPACE_MAX];
+	bool has_read; /* until then its session does not know what earlier connections wrote */
+	struct client_statement *statements; /* of the last request */
+	struct value *values;		     /* of its result */
+	size_t statements_max, values_max;
 };
 
 /* An address that is not an HTTP or HTTPS URL is the path of a cluster file. */
