@@ -8,13 +8,14 @@
  * Over HTTP and MySQL's protocol a request is sent once, only its first result is returned, without
  * column names, and of its fields only these count:
  *
- *   HTTP   namespace, mode, level and statements. There is no Idempotency-Key: a namespace
- * remembers a limited number of keys, and a fast load would displace one before it could be reused.
- *          ERR_PROTOCOL: something other than a node, such as a proxy, has responded to a read.
- *   MySQL  namespace (the database in the options, or NULL for none), mode, level, step,
- * statements, and timeout_ms, after which no further statement of a write is sent. Parameters are
- *          written `?`, and are integers or strings of letters. A read or a step has at most one
- *          statement, and only a read has a result.
+ * HTTP: namespace, mode, level and statements. There is no Idempotency-Key: a namespace remembers a
+ * limited number of keys, and a fast load would displace one before it could be reused.
+ * ERR_PROTOCOL: something other than a node, such as a proxy, has responded to a read.
+ *
+ * MySQL: namespace (the database in the options, or NULL for none), mode, level, step, statements,
+ * and timeout_ms, after which no further statement of a write is sent. Parameters are written `?`,
+ * and are integers or strings of letters. A read or a step has at most one statement, and only a
+ * read has a result.
  *
  * `e` must not be NULL. Threads: one at a time for each connection. */
 #ifndef DROVER_CONSOLE_CLIENT_SQL_CONNECTION_H
