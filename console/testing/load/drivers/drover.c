@@ -1,10 +1,10 @@
 #include "console/testing/load/drivers/drover.h"
 
+#include "common/array.h"
 #include "common/mysql/marks.h"
 #include "console/client/address.h"
 #include "console/testing/load/datagen/number.h"
 #include "console/testing/load/drivers/drover_link.h"
-#include "console/testing/load/drivers/mysql/mysql.h"
 #include "console/testing/load/drivers/sql_text.h"
 
 #include <stdio.h>
@@ -26,7 +26,6 @@ struct fractions {
 
 struct drover {
 	struct source base;
-	struct source *mysql; /* does everything, if the address is MySQL's */
 	struct drover_link *link;
 	struct buf statement;
 	struct value *values;
@@ -52,8 +51,6 @@ static void drover_close(struct source *s)
 {
 	struct drover *d = of(s);
 
-	if (d->mysql)
-		d->mysql->kind->close(d->mysql);
 	if (d->link)
 		drover_link_close(d->link);
 	buf_done(&d->statement);
@@ -68,8 +65,6 @@ static int open_link(struct drover *d, const struct connect_options *o, struct e
 {
 	const char *address = o->address ? o->address : "";
 
-	if (address_is(address, "mysql"))
-		return source_drover_mysql.open(&d->mysql, o, e);
 	if (drover_link_is_http(address) ||
 	    (address[strspn(address, " ")] && !strstr(address, "://")))
 		return drover_link_open(&d->link, o, e);
@@ -98,12 +93,7 @@ static int drover_open(struct source **ret_source, const struct connect_options 
 
 static void version(struct source *s, char *ret_text, size_t size)
 {
-	struct drover *d = of(s);
-
-	if (d->mysql)
-		d->mysql->kind->version(d->mysql, ret_text, size);
-	else
-		drover_link_version(d->link, ret_text, size);
+	drover_link_version(of(s)->link, ret_text, size);
 }
 
 /* --- values --- */
@@ -117,12 +107,9 @@ static void clear_values(struct drover *d)
 static int make_room(struct drover *d, size_t values_n, struct err *e)
 {
 	clear_values(d);
-	if (values_n <= d->values_max)
-		return 0;
-	free(d->values);
-	d->values = malloc(values_n * sizeof *d->values);
-	d->values_max = d->values ? values_n : 0;
-	return d->values ? 0 : err_set(e, ERR_NOMEM, "no memory for a batch");
+	if (!ARRAY_RESERVE(d->values, d->values_max, values_n))
+		return err_set(e, ERR_NOMEM, "no memory for a batch");
+	return 0;
 }
 
 /* Texts are copied one after the other; end_values sets their addresses when all are there. */
@@ -168,22 +155,17 @@ static int end_values(struct drover *d, struct err *e)
 
 /* --- statements --- */
 
-static void put(struct buf *b, const char *words)
-{
-	buf_append(b, words, strlen(words));
-}
-
 static struct buf *statement(struct drover *d, const char *words)
 {
 	buf_clear(&d->statement);
-	put(&d->statement, words);
+	buf_put_text(&d->statement, words);
 	return &d->statement;
 }
 
 static void put_columns(struct buf *b, const struct data_table *t)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++) {
-		put(b, i ? ", " : "");
+		buf_put_text(b, i ? ", " : "");
 		sql_put_name(b, SQL_OF_DROVER, t->columns[i].name);
 	}
 }
@@ -221,8 +203,6 @@ static int run_sql(struct source *s, const char *text, json_t **ret_rows, struct
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->sql(d->mysql, text, ret_rows, e);
 	clear_values(d);
 	statement(d, text);
 	int rc = recode(run(d, !ret_rows, &a, e), e);
@@ -252,8 +232,6 @@ static int look(struct source *s, const struct data_table *t, struct source_foun
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->look(d->mysql, t, ret_found, e);
 	clear_values(d);
 	sql_put_name(statement(d, "SELECT count(*) FROM "), SQL_OF_DROVER, t->name);
 	int rc = run(d, false, &a, e);
@@ -274,8 +252,6 @@ static int create(struct source *s, const struct data_table *t, struct err *e)
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->create(d->mysql, t, e);
 	const char *namespace = d->link->namespace;
 	int rc = 0;
 	clear_values(d);
@@ -301,8 +277,6 @@ static int drop(struct source *s, const struct data_table *t, struct err *e)
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->drop(d->mysql, t, e);
 	clear_values(d);
 	sql_put_name(statement(d, "DROP TABLE IF EXISTS "), SQL_OF_DROVER, t->name);
 	int rc = run(d, true, &a, e);
@@ -365,17 +339,17 @@ static void make_insert(struct drover *d, const struct data_table *t, bool again
 	struct buf *b = statement(d, again ? "INSERT OR ABORT INTO " : "INSERT INTO ");
 
 	sql_put_name(b, SQL_OF_DROVER, t->name);
-	put(b, " (");
+	buf_put_text(b, " (");
 	put_columns(b, t);
-	put(b, ") VALUES ");
+	buf_put_text(b, ") VALUES ");
 	for (uint32_t i = 0; i < t->columns_n; i++)
-		put(b, i ? ",?" : "(?");
-	put(b, ")");
+		buf_put_text(b, i ? ",?" : "(?");
+	buf_put_text(b, ")");
 	if (!again)
 		return;
-	put(b, " ON CONFLICT (");
+	buf_put_text(b, " ON CONFLICT (");
 	sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
-	put(b, ") DO NOTHING");
+	buf_put_text(b, ") DO NOTHING");
 }
 
 static int insert(struct drover *d, const struct data_table *t, uint32_t rows_n, uint64_t *bytes,
@@ -404,8 +378,6 @@ static int drover_write(struct source *s, const struct source_batch *batch, uint
 	uint64_t failed = UINT64_MAX;
 	bool written = false;
 
-	if (d->mysql)
-		return d->mysql->kind->write(d->mysql, batch, bytes, e);
 	if (!d->link->http)
 		most = SOURCE_BATCH_MAX;
 	else if (most > DROVER_STATEMENTS_MAX)
@@ -460,7 +432,7 @@ static void make_select(struct drover *d, const struct data_table *t)
 	struct buf *b = statement(d, "SELECT ");
 
 	put_columns(b, t);
-	put(b, " FROM ");
+	buf_put_text(b, " FROM ");
 	sql_put_name(b, SQL_OF_DROVER, t->name);
 }
 
@@ -470,8 +442,6 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->get(d->mysql, rows, row, e);
 	int rc = use_table(d, t, e);
 	if (rc || (rc = make_room(d, t->columns_n, e)))
 		return rc;
@@ -490,8 +460,6 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 	struct drover *d = of(s);
 	struct drover_answer a;
 
-	if (d->mysql)
-		return d->mysql->kind->put(d->mysql, rows, row, version_n, e);
 	if (t->columns_n == 1)
 		return get(s, rows, row, e);
 	int rc = use_table(d, t, e);
@@ -501,9 +469,9 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 	uint32_t columns[SCHEMA_COLUMNS_MAX], n = sql_updated_columns(t, columns);
 	sql_put_name(statement(d, "UPDATE "), SQL_OF_DROVER, t->name);
 	for (uint32_t i = 0; i < n; i++) {
-		put(&d->statement, i ? ", " : " SET ");
+		buf_put_text(&d->statement, i ? ", " : " SET ");
 		sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[columns[i]].name);
-		put(&d->statement, " = ?");
+		buf_put_text(&d->statement, " = ?");
 		add_value(d, t, columns[i], &cells[columns[i]]);
 	}
 	add_where_key(d, rows, row);
@@ -547,13 +515,13 @@ static int read_page(struct drover *d, const struct data_table *t, uint64_t skip
 
 	make_select(d, t);
 	if (skipped && !t->keyless) {
-		put(b, " WHERE (");
+		buf_put_text(b, " WHERE (");
 		sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
 		for (uint32_t i = 0; i < t->primary.n; i++)
-			put(b, i ? ", ?" : ") > (?");
-		put(b, ")");
+			buf_put_text(b, i ? ", ?" : ") > (?");
+		buf_put_text(b, ")");
 	}
-	put(b, t->keyless ? " ORDER BY _rowid_" : " ORDER BY ");
+	buf_put_text(b, t->keyless ? " ORDER BY _rowid_" : " ORDER BY ");
 	if (!t->keyless)
 		sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
 	buf_printf(b, " LIMIT %u OFFSET %llu", rows_n,
@@ -583,8 +551,6 @@ static int scan(struct source *s, const struct data_table *t,
 	struct drover_answer page = {0};
 	struct pool space = {0};
 
-	if (d->mysql)
-		return d->mysql->kind->scan(d->mysql, t, each, ctx, e);
 	rows_n = rows_n > PAGE_ROWS_MAX ? PAGE_ROWS_MAX : rows_n;
 	int rc = make_room(d, t->columns_n, e);
 	for (uint64_t skipped = 0; !rc; skipped += page.rows_n) {
