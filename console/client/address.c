@@ -185,7 +185,7 @@ static int parse_port(const struct parser *p, struct part text, struct address_h
 	return 0;
 }
 
-/* Only what can be in a host's name: some libraries give other characters a meaning. */
+/* Rejects characters that are invalid in a host name: some libraries would interpret them. */
 static int check_host(const struct parser *p, const char *host)
 {
 	if (!host[0])

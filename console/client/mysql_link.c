@@ -40,7 +40,7 @@ static const struct {
 	{1118, 1118, ERR_LIMIT}, /* row size */
 	{1153, 1153, ERR_LIMIT}, /* packet */
 	{1235, 1235, ERR_UNSUPPORTED},
-	{1048, 1048, ERR_INVALID}, /* no value fits: null, range, text, length */
+	{1048, 1048, ERR_INVALID}, /* invalid value: null, range, text, length */
 	{1264, 1265, ERR_INVALID},
 	{1292, 1292, ERR_INVALID},
 	{1366, 1366, ERR_INVALID},
@@ -55,7 +55,7 @@ static const struct {
 
 static int code_of(unsigned number, const char *text)
 {
-	/* drover has no number of MySQL's for this. */
+	/* MySQL has no error number for an unknown outcome, so drover sends the generic one. */
 	if (number == 1105 && strncmp(text, "Outcome unknown", 15) == 0)
 		return ERR_CLOSED;
 	for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
@@ -167,7 +167,7 @@ static void set_options(void *connection, const struct mysql_address *a, bool so
 	maria.options(connection, MARIA_WRITE_TIMEOUT, &seconds);
 	maria.options(connection, MARIA_PROTOCOL, &protocol);
 	maria.options(connection, MARIA_CHARSET, "utf8mb4");
-	/* A server could ask for any file. */
+	/* Disable LOAD DATA LOCAL, with which a server could request any local file. */
 	maria.options(connection, MARIA_LOCAL_INFILE, &none);
 	set_tls(connection, a);
 }

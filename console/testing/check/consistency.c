@@ -12,7 +12,7 @@
 #include <sys/random.h>
 
 #define PREFIX "drover_test_"
-#define LEFT_AFTER_S 3600 /* an older run has certainly ended */
+#define LEFT_AFTER_S 3600 /* age at which a run's namespace counts as left over */
 #define QUORUM_MS 5000	  /* nodes may just be starting */
 #define ASK_MS 2000
 #define FOLLOW_MS 3000 /* a node may just be learning who leads */

@@ -3,7 +3,7 @@
  * and touches nothing else.
  *
  * Nodes that do not answer, or that are cut off from the leaders, are left out. Replicas take part
- * in reads, those with filters only where all of a namespace is not needed.
+ * in reads, but filtered ones only in checks that do not need the whole namespace.
  *
  * Errors: ERR_CORRUPT: a node contradicts what was acknowledged; any other: the step could not be
  * carried out.

@@ -1,5 +1,5 @@
-/* What the consistency run does, step by step. All of it is in two tables: `accounts`, whose rows
- * are read back as one text, "1=100 2=0", and `events`, which the change feed is to bring. */
+/* The steps of the consistency run. They use two tables: `accounts`, whose rows are read back as
+ * one text, "1=100 2=0", and `events`, whose rows the change feed must deliver. */
 #include "console/testing/check/consistency.h"
 
 #include "common/clock.h"

@@ -9,7 +9,7 @@
 #define RESTART_MS 700u /* assumed duration of the orderly restart of one node */
 #define LOSS_MIN_MS 800u
 #define LOSS_MAX_MS 3000u
-/* After a time without a majority there is at least this many times as much time with one. */
+/* The minimum gap after a loss of the majority, as a multiple of that loss's duration. */
 #define LOSS_CALM 4u
 #define LOSS_SHARE 4u	 /* at most 1/4 of the time is without a majority */
 #define OUTAGE_MS 13000u /* longer than the default of request_ms */

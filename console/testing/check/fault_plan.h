@@ -41,7 +41,7 @@ struct plan_fault {
 	uint32_t at_ms;
 	uint32_t for_ms; /* RESTART: maximum duration; 0: until the end */
 	uint32_t nodes;	 /* mask of ids, bit 1 << id */
-	bool leader;	 /* the leader of `group` replaces the lowest id, if not in it */
+	bool leader;	 /* `group`'s leader, unless in `nodes`, replaces the lowest id */
 	uint32_t group;
 	bool by_lease;	     /* PARTITION: ends by its lease, nobody heals it */
 	bool by_sync;	     /* KILL: the nodes end by a failed sync, not by a signal */
@@ -74,8 +74,8 @@ void fault_plan_free(struct fault_plan *plan);
 void fault_plan_for_proxy(struct fault_plan *plan);
 
 /* Turns some pauses into hung disks, and some harmless injections into
- * damage to databases. Damage may stay unnoticed for long, so the whole plan does that to the same
- * minority of the nodes. The times stay the same. */
+ * damage to databases. Damage may stay unnoticed for long, so all of it goes to one fixed minority
+ * of the nodes. The faults keep their times. */
 void fault_plan_with_disk_faults(struct fault_plan *plan);
 
 /* Adds a read replica with the id `nodes` + 1 to some of the kills and pauses, chosen by the same

@@ -279,7 +279,7 @@ static int start_nodes(struct nemesis *n, uint32_t nodes, struct err *e)
 	if (!nodes)
 		return 0;
 	plan_names(nodes, names, sizeof names);
-	/* An agent that was to end by a failing sync still runs if it has not synced since. */
+	/* Kill first: an injected sync failure ends an agent only when it next syncs. */
 	int rc = signal_nodes(n, nodes, SIGKILL, e);
 	if (rc == 0)
 		rc = testbed_start(n->o.testbed, nodes, e);
@@ -320,7 +320,7 @@ static int resume_nodes(struct nemesis *n, uint32_t nodes, struct err *e)
 	return rc ? rc : retell_partition(n, e);
 }
 
-/* The leader is restarted last, as `restart --rolling` does, or in the order of its id. */
+/* Restarts the target's running nodes gracefully, one at a time, in order of id. */
 static int restart_nodes(struct nemesis *n, const struct target *t, struct err *e)
 {
 	uint32_t nodes = t->nodes & ~n->down & ~n->paused, from_ms = now_ms(n);

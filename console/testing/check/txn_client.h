@@ -59,7 +59,8 @@ bool txn_client_last(struct txn_client *c, uint32_t n, struct history_call *ret_
 
 /* Runs the generated transaction. 0: committed. ERR_UNKNOWN_OUTCOME: possibly committed.
  * ERR_UNSUPPORTED: the same, and the run must end, because no fault explains the error. Any other
- * error: not committed; ERR_PROTOCOL is an impossible result. `h` only dates the statements. */
+ * error: not committed; ERR_PROTOCOL is an impossible result. `h` is only read, for the event count
+ * at which each statement is sent. */
 int txn_client_run(struct txn_client *c, struct history *h, struct history_result *ret_result,
 		   struct err *e);
 

@@ -271,7 +271,7 @@ static bool names_role(int argc, char *const *argv)
 	return false;
 }
 
-/* If there is no fault, the first word that is not a target either was probably meant as one. */
+/* When no word names a fault: returns the first non-target word, probably a misspelt fault. */
 static const char *misspelt(const struct targets *t, int argc, char *const *argv)
 {
 	uint64_t nodes;

@@ -156,7 +156,7 @@ static int do_command(struct play *p, const struct schedule_step *step, struct p
 	int code = run_command(p, step->text, r->detail, sizeof r->detail);
 	if (code == EXIT_VIOLATION || code == EXIT_INTERRUPTED)
 		return code;
-	/* The command succeeded even if the cluster is degraded, which is its purpose. */
+	/* A degraded cluster counts as success: faults are meant to degrade it. */
 	bool done = code == EXIT_DONE || code == EXIT_DEGRADED;
 	return done == (step->verb == SCHEDULE_DO) ? EXIT_DONE : EXIT_FAILED;
 }

@@ -457,7 +457,7 @@ static uint32_t shorten(const struct append_check *a, struct cycle *cycle)
 	uint32_t n = cycle->n < CYCLE_MAX ? cycle->n : CYCLE_MAX, kept = 0, start = 0;
 	struct edge edges[CYCLE_MAX] = {{0}};
 
-	/* Begin at a place where no edges have to be joined across the beginning. */
+	/* Start at a dependency edge, so that no run of edges to be joined wraps around. */
 	while (start < n &&
 	       (cycle->edges[start].kind == EDGE_PASS || cycle->edges[start].kind == EDGE_TIME))
 		start++;

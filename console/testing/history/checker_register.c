@@ -133,7 +133,7 @@ static int find_end(const struct register_check *r, uint32_t *ret_until, struct 
 	uint64_t steps_left = REDUCE_STEPS;
 	uint32_t *ends = r->linear;
 
-	/* In the order of completions: after the n-th one, all later ones are open. */
+	/* Bisect the sorted completions. Operations that complete after the cut count as open. */
 	for (uint32_t i = 0; i < r->n; i++)
 		ends[i] = operation_end(op_at(r, i));
 	qsort(ends, r->n, sizeof *ends, compare_u32);

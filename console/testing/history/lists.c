@@ -134,8 +134,8 @@ static bool check_elements(struct lists *l, uint32_t reader, const struct micro 
 	return true;
 }
 
-/* A value is appended only once, so a duplicate would also be in the longest read, or that read
- * would be too short. Nevertheless each read is checked by itself. */
+/* Checks that no value occurs twice in a read. Every read is checked, although one with a duplicate
+ * would either share it with the longest read or not be a prefix of that. */
 static bool check_duplicates(struct lists *l, uint32_t reader, const struct micro *m,
 			     uint32_t *seen, uint32_t round)
 {

@@ -351,9 +351,9 @@ static uint32_t take_forced(struct search *s)
 	return HEAD;
 }
 
-/* Finds the values from which operations that have begun can lead to the value that the urgent
- * operation needs. Returns false if none of these operations is possible now, so that the search
- * must go back. */
+/* The urgent operation is the one that ends next, at `until`. Marks the values from which
+ * operations that have begun can lead to the value that it needs. Returns false if none of these
+ * operations is possible now, so that the search must go back. */
 static bool find_way(struct search *s, uint32_t until)
 {
 	uint32_t v;

@@ -18,9 +18,9 @@
  *     reads was over. This is repeated, because a reader of the value may itself be of unknown
  *     outcome.
  *
- * A step is one configuration tried, or a few entries of the list of open operations examined. With
- * many operations open at once, the limit of steps is therefore reached earlier, not later than it
- * should be.
+ * A step is one configuration tried, or a few entries of the list of open operations examined.
+ * Counting the entries too makes the limit of steps bound the work even when many operations are
+ * open at once.
  *
  * Threads: one.
  */

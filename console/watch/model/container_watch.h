@@ -1,6 +1,6 @@
 /* Looks at containers for the console, whose thread cannot wait for an engine's answer: that takes
- * tenths of a second. A thread of its own asks about those nodes that somebody wants to know of, at
- * most once a second and a tenth of the time, all in one step.
+ * tenths of a second. A background thread asks about all requested nodes in one query. It does so
+ * at most once a second, and for at most a tenth of the time.
  *
  * Threads: all functions are called from one thread.
  */

@@ -337,7 +337,7 @@ static void open_logs(struct live *l)
 
 static void look_at_logs(struct live *l)
 {
-	/* The line's text belongs to the file that will be closed. */
+	/* Not while a line is pending: its text belongs to a file that renewing may close. */
 	if (l->has_line)
 		return;
 	for (uint32_t i = 0; i < l->conf->nodes_n; i++)
@@ -388,7 +388,7 @@ static void tell_newest(struct live *l, const struct live_node *node, const json
 {
 	const json_t *groups = json_object_get(status, "groups");
 
-	/* A replica may have filters. */
+	/* Replicas are not asked for entries, because their logs may be filtered. */
 	if (!l->wants_entries || !node->conn || node->conf->role == CONF_REPLICA)
 		return;
 	for (size_t i = 0; i < json_array_size(groups); i++) {

@@ -85,7 +85,7 @@ void summary_put_open(struct buf *b, const struct cluster_view *now)
 {
 	json_t *listed = json_object();
 
-	/* The verdict leaves out notes. */
+	/* List the problems of grade "note", which the verdict leaves out. */
 	for (const struct cluster_node *n = now->nodes; n < now->nodes + now->n; n++) {
 		const json_t *p, *problems = json_object_get(n->status, "problems");
 		for (size_t i = 0; (p = json_array_get(problems, i)); i++) {

@@ -26,7 +26,7 @@ struct open_page {
 	int code;
 	bool grows;  /* the job was still running when shown */
 	bool tall;   /* a running job's page fills the whole screen */
-	bool chosen; /* the user has chosen: */
+	bool chosen; /* the user has set `whole` */
 	bool whole;  /* lines are not broken, as for tables, but start at column `left` */
 	int left;
 	struct list list;

@@ -1,4 +1,4 @@
-/* drover load: the group of its parts, which have a file each. */
+/* drover load: the list of its subcommands, each of which has its own file. */
 #include "console/cli/command.h"
 
 extern const struct command command_load_schema, command_load_preview, command_load_run,

@@ -8,7 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* A mysql:// address may lead to drover, whose own catalog says more. */
+/* Opens the source. If a mysql:// server is drover, reopens it to use drover's richer catalog. */
 static int connect(struct target *t, struct source **ret_source, struct err *e)
 {
 	const char *address = t->source.address;

@@ -73,7 +73,7 @@ static int read_sizes(struct load_worker *w, struct err *e)
 	return rc;
 }
 
-/* Where the result goes; the directory is made now, before hours of work. */
+/* Sets the result's path, and creates its directory now rather than fail after hours of work. */
 static int read_paths(struct load_worker *w, struct err *e)
 {
 	const char *metrics = cli_text(w->cli, "metrics-output");

@@ -71,7 +71,7 @@ static void put_list(struct buf *b, const struct data_type *type, const struct c
 		buf_append(b, "]", 1);
 }
 
-/* Values that are text without special characters, in JSON between quotes. */
+/* Appends a bool, number, time or UUID, which needs no escapes. Adds quotes if JSON needs them. */
 static void put_short(struct buf *b, const struct data_type *type, const struct cell *c,
 		      enum form form)
 {

@@ -120,7 +120,7 @@ static json_t *load_json(struct slice text)
 	size_t flags = JSON_DECODE_ANY | JSON_ALLOW_NUL;
 	json_t *value = json_loadb((const char *)text.p, text.n, flags, NULL);
 
-	/* Whole numbers of more than 64 bits. */
+	/* Integers of more than 64 bits fail to parse, so retry with integers read as reals. */
 	return value ? value
 		     : json_loadb((const char *)text.p, text.n, flags | JSON_DECODE_INT_AS_REAL,
 				  NULL);

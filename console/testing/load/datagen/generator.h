@@ -1,7 +1,7 @@
 /* What makes the values of a column.
  *
- * The generators of the schema's two spellings, and those that a type has by itself, come down to
- * the few kinds below. Which kind of cell a generator makes follows from the column's type, like
+ * Every generator that a schema file can name, and every type's default generator, maps to one of
+ * the kinds below. Which kind of cell a generator makes follows from the column's type, like
  * everywhere (cell.h).
  *
  * Threads: a generator does not change after its schema was read.
@@ -19,8 +19,7 @@ enum generator_kind {
 	/* A number from `first` on, in steps of `step`: `last` is the number of steps to the
 	 * greatest one. Also decimals, times, and reals (as multiples of 10^-scale). */
 	GENERATOR_RANGE,
-	/* A time that is later the higher its `stage`. The row as a whole has a time in the range.
-	 */
+	/* The row's base time, which is in the range, plus an offset that grows with `stage`. */
 	GENERATOR_STAGE,
 	GENERATOR_SEQUENCE, /* first + row * step */
 	GENERATOR_CLOCK,    /* a time that grows with the row's number and version */

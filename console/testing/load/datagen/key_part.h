@@ -39,7 +39,7 @@ struct key_part {
 	struct data_columns columns;	 /* also those of its scope */
 	const struct data_table *parent; /* NULL: it is no link */
 	struct data_columns referenced;
-	struct key_part *scope; /* of a link to the same table: a digit, whose run it stays in */
+	struct key_part *scope; /* for a link to its own table: a digit whose run it stays in */
 	struct key_part *after; /* the digit before it */
 	bool ends_key;		/* together with the digits before it, it identifies the row */
 	bool fixed;		/* the same in every version of a row */

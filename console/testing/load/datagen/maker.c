@@ -5,7 +5,7 @@
 #include "console/testing/load/datagen/number.h"
 #include "console/testing/load/datagen/schema_reading.h"
 
-#define ALIGNED 8 /* what a list may lose to its alignment */
+#define ALIGNED 8 /* bytes reserved for aligning a list */
 
 static size_t bytes_of(const struct maker *m, const struct generator *g)
 {

@@ -1,5 +1,5 @@
-/* Makes the values of one column for one seed, and finds the row that has a value. The parts of
- * rows.h: only its files use this.
+/* Makes the values of one column for one seed, and finds the row that has a value. Internal to the
+ * implementation of rows.h.
  *
  * Memory for a whole row is reserved beforehand, so that making values cannot fail. */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_DATAGEN_MAKER_H

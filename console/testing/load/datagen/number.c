@@ -73,8 +73,8 @@ char *number_put_real(char *to, double r)
 
 	if (isnan(r) || isinf(r))
 		return stpcpy(to, isnan(r) ? "NaN" : r > 0 ? "Infinity" : "-Infinity");
-	/* Most numbers have few digits. If v / 10^6 gives the same number, then v has its digits,
-	 * since both are exact and the division is rounded correctly. */
+	/* Fast path for up to six decimals: if v / 10^6 == r, v's digits read back as r, since v
+	 * and 10^6 are exact as doubles and the division is rounded correctly. */
 	double shifted = r * 1e6;
 	if (shifted > -whole_max && shifted < whole_max) {
 		int64_t v = (int64_t)(shifted + (shifted < 0 ? -0.5 : 0.5));

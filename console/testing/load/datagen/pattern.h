@@ -29,10 +29,10 @@ struct pattern_draw {
 	uint64_t row;
 	uint64_t uuid_seed;
 	uint64_t random; /* of this value */
-	uint64_t shared; /* of the whole row: names in it agree */
+	uint64_t shared; /* seed for the whole row, so that its columns use the same names */
 };
 
-/* ERR_INVALID: the text says what is wrong, without a place. */
+/* ERR_INVALID: the text says what is wrong, without a file name or line. */
 int pattern_parse(struct pattern **ret_pattern, struct pool *pool, const char *text, struct err *e);
 
 /* Whether it holds {index} or {uuid}: then each row has a text of its own. */

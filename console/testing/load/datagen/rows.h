@@ -27,7 +27,7 @@ struct rows;
 struct rows_options {
 	const struct schema *schema; /* must outlive the rows */
 	uint64_t seed;
-	uint64_t rows_n; /* of each table that does not say itself; references point to these */
+	uint64_t rows_n; /* row count of tables that set none; references point to these rows */
 };
 
 int rows_new(struct rows **ret_rows, const struct rows_options *o, uint32_t table, struct err *e);

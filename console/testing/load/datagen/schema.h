@@ -20,7 +20,7 @@
 #define SCHEMA_KEY_MAX 16	/* columns of a key or an index */
 #define SCHEMA_NAMES_MAX 120	/* bytes of their names in a message */
 
-/* name in the long spelling, its other name or NULL */
+/* X(enum suffix, type name in the long spelling of a schema file, alias or NULL) */
 #define DATA_KINDS(X)                                        \
 	X(BOOL, "bool", "boolean")                           \
 	X(TINY_INT, "tiny_int", "tinyint")                   \

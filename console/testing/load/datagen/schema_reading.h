@@ -77,7 +77,7 @@ int schema_default_generator(const struct schema_reading *r, const struct data_t
 int schema_make_plausible(const struct schema_reading *r, const struct data_column *c,
 			  const struct type_hint *hint, struct generator *g);
 
-/* Then, when all its generators are known, gives the times of a table their stages. */
+/* Orders a table's time columns by giving each a stage. Call it when all generators are known. */
 void schema_order_times(struct data_table *t);
 
 /* Reads the name of a table, and one name or a list of names of a table's columns. */
@@ -94,7 +94,7 @@ bool schema_can_be_key(const struct data_type *type);
 /* Appends to the table's parts. NULL: no memory. */
 struct key_part *schema_add_part(const struct schema_reading *r, struct data_table *t,
 				 struct key_part part);
-/* Makes the parts for the foreign keys of one table; and all parts of all tables. */
+/* These make key parts: schema_link for one table's foreign keys, schema_plan for all tables. */
 int schema_link(const struct schema_reading *r, struct data_table *t);
 int schema_plan(const struct schema_reading *r);
 

@@ -144,7 +144,7 @@ static int read_text(struct reading *r, struct tree *t)
 	return t->text ? 0 : no_memory(r);
 }
 
-/* Makes room for one more item (and its key). The arrays double, and what they leave behind goes
+/* Makes room for one more item (and its key). The arrays double, and the old ones are freed only
  * with the pool. */
 static int grow(struct reading *r, struct tree *t)
 {

@@ -15,7 +15,7 @@ struct zipf {
 	double skew;
 	double n;
 	double first,
-		last; /* the area under the curve from 1 up to 1.5 less 1, and up to n + 0.5 */
+		last; /* A(1.5) - 1 and A(n + 0.5); A(x): the area under the curve from 1 to x */
 	double sure;  /* a number this close to the drawn point needs no further check */
 };
 

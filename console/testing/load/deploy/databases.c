@@ -176,7 +176,7 @@ static void fill_kafka(struct plan *p, struct plan_service *s, uint64_t memory)
 		{"KAFKA_TRANSACTION_STATE_LOG_MIN_ISR", "1"},
 		{"KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS", "0"},
 		{"KAFKA_NUM_PARTITIONS", "8"},
-		/* What was written is there to be read, however long ago. */
+		/* Messages never expire, so that they can be read back at any time. */
 		{"KAFKA_LOG_RETENTION_MS", "-1"},
 		{"KAFKA_LOG_DIRS", "/var/lib/kafka/data/log"},
 	};

@@ -17,7 +17,7 @@ struct database {
 	const char *address;  /* what workers connect to, without a password; contains NAME:PORT */
 	const char *data;     /* directory with the data; of files: where workers write them */
 	uint64_t memory_min;  /* with less it does not start */
-	uint64_t tmpfs_min;   /* what it takes before the first row, and some more */
+	uint64_t tmpfs_min;   /* size of the empty database's files, plus a margin */
 	uint32_t user, group; /* as in struct plan_service */
 	bool password;	      /* workers log in with one */
 	/* Adds command, environment and health check. memory_bytes is what the settings may count

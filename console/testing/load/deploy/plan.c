@@ -158,7 +158,7 @@ static struct plan_service *add_service(struct plan *p, const char *part, enum p
 	return s;
 }
 
-/* One that runs `drover load VERB`. */
+/* Adds a service that runs `drover load VERB`. */
 static struct plan_service *add_own(struct plan *p, const char *part, enum plan_life life,
 				    const char *verb)
 {
@@ -348,7 +348,7 @@ static void add_verification(struct plan *p, const struct database *d,
 	aim(p, s, d, database);
 	if (!p->options.duration)
 		return;
-	/* The workers have noted there what they have updated. */
+	/* The results directory holds the workers' ledgers of updated rows. */
 	add_flag(p, s, "results-dir", "/results");
 	mount_results(p, s);
 	s->beside_others = true;

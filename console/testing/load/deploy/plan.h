@@ -65,7 +65,7 @@ struct plan_options {
 	const char *const *worker_flags, *const *aggregator_flags;
 	/* Of Kubernetes. It must exist, and may hold other things. NULL: PLAN_NAME is created. */
 	const char *namespace;
-	const char *results; /* a directory of this machine for them; NULL: beside the files */
+	const char *results; /* host directory for results; NULL: beside the generated files */
 	const char *listen;  /* IP:PORT of this machine for the aggregator's page; NULL: none */
 };
 

@@ -212,7 +212,7 @@ static int make_directory(const struct files *f, const char *name, mode_t mode, 
 	return err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 }
 
-/* Containers do not run as root: what root makes for them belongs to their user. */
+/* When run as root, gives the file to the containers' user, since they do not run as root. */
 static int give(const char *path, struct err *e)
 {
 	if (geteuid() == 0 && lchown(path, PLAN_USER, PLAN_USER) < 0)

@@ -20,7 +20,7 @@ static bool parse_number(const char *text, double *ret_n, const char **ret_rest)
 
 bool plan_parse_bytes(const char *text, uint64_t *ret_bytes)
 {
-	/* As Kubernetes writes them, and as Compose does, whose units are binary ones. */
+	/* The size suffixes of Kubernetes and of Compose. Compose's are powers of 1024. */
 	static const struct {
 		const char *unit;
 		double bytes;

@@ -84,7 +84,7 @@ int plan_run_check(const struct plan_options *o, struct err *e)
 		return rc;
 	plan_free(p);
 	rc = compose_tool_find(&t, "", "", &why);
-	/* Compose would look for it in a registry that is not there. */
+	/* Compose would try to pull a missing localhost/ image from a nonexistent registry. */
 	if (rc == 0 && engine_lacks_local_image(o->image))
 		rc = err_set(
 			&why, ERR_NOT_FOUND,
@@ -257,7 +257,7 @@ int plan_run(const struct plan_run_options *o, bool *ret_stopped, struct err *e)
 		return err_set(e, ERR_IO, "%s cannot be used as the results directory",
 			       o->results_dir);
 	snprintf(own_dir, sizeof own_dir, "%s/containers", results);
-	/* Named after the results, which no other running test can have. */
+	/* The project's name comes from the results directory, which no running test shares. */
 	snprintf(project, sizeof project, PLAN_NAME "-%08x", crc32c(0, own_dir, strlen(own_dir)));
 	options.results = results;
 	options.listen = address;

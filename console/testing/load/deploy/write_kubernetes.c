@@ -535,7 +535,7 @@ static int write_namespace(const struct plan *p, struct kubernetes_documents *d,
 int kubernetes_write_plan(const struct plan *p, const char *password,
 			  struct kubernetes_documents *ret_documents, struct err *e)
 {
-	/* Namespace, Secret, ConfigMap, keeper, volumes; two of each service. */
+	/* One document each for Namespace, Secret, ConfigMap, keeper, volumes; two per service. */
 	struct kubernetes_documents d = {
 		.p = calloc(4 + p->volumes_n + 2 * p->services_n, sizeof *d.p)};
 

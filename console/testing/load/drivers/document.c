@@ -210,7 +210,7 @@ void document_row(struct mongo_document *d, const struct data_table *t, const st
 
 /* --- reading --- */
 
-/* What kind of cell a value is by itself. */
+/* The cell kind and data type that each BSON type maps to, regardless of the column's type. */
 static const struct {
 	enum cell_kind cell;
 	enum data_kind data;

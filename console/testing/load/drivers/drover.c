@@ -184,7 +184,7 @@ static int run(struct drover *d, bool writes, struct drover_answer *ret_answer, 
 	return drover_link_run(d->link, &s, ret_answer, NULL, e);
 }
 
-/* Gives the errors of foreign keys their code. */
+/* Turns a foreign key violation into ERR_STALE (source.h). */
 static int recode(int rc, struct err *e)
 {
 	return rc && e && e->detail.reason == REASON_FOREIGN_KEY ? e->code = ERR_STALE : rc;
@@ -262,7 +262,7 @@ static int create(struct source *s, const struct data_table *t, struct err *e)
 		if (rc)
 			return e ? err_wrap(e, "namespace '%s'", namespace) : rc;
 	}
-	/* A table that exists gets no indexes. */
+	/* If the table exists already, return without creating its indexes. */
 	sql_put_text(statement(d, "SELECT 1 FROM sqlite_schema WHERE name COLLATE NOCASE = "),
 		     SQL_OF_DROVER, t->name);
 	if (t->indexes_n && ((rc = run(d, false, &a, e)) || a.rows_n))

@@ -26,7 +26,7 @@ struct kafka {
 	struct kafka_client client;
 	struct outcome outcome;
 	struct buf key, value;
-	const struct data_table *table; /* that the following are for */
+	const struct data_table *table; /* the table that the fields below describe */
 	struct json_row names;
 	uint8_t *arrived; /* a bit for each row that the topic had; NULL: not looked yet */
 };
@@ -307,7 +307,7 @@ static int tell_failure(struct kafka *k, struct err *e)
 	int rc = kafka_client_error(&k->client, o->error, what, e);
 	if (o->error == RD_ERR_PURGE_QUEUE || o->error == RD_ERR_PURGE_IN_FLIGHT)
 		rc = ERR_UNREACHABLE;
-	/* Refused for good: it would be refused again. */
+	/* A permanent error keeps its code even after a partial write: a retry would fail too. */
 	if (rc == ERR_UNREACHABLE && (o->stored || o->unsure))
 		rc = ERR_UNKNOWN_OUTCOME;
 	if (e)

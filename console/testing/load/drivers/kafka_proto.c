@@ -7,7 +7,7 @@
 
 enum wire { WIRE_VARINT = 0, WIRE_64 = 1, WIRE_BYTES = 2, WIRE_32 = 5 };
 
-/* How a type travels. */
+/* How a column's type is encoded in a message. */
 enum form { FORM_BOOL, FORM_INT, FORM_FLOAT, FORM_DOUBLE, FORM_BYTES, FORM_TIMESTAMP, FORM_STRING };
 
 static const struct {

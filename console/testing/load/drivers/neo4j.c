@@ -16,7 +16,7 @@
 struct neo4j {
 	struct source source;
 	struct neo4j_server server;
-	const struct data_table *table; /* that the following are for */
+	const struct data_table *table; /* the table that the fields below describe */
 	struct json_row names;
 	struct parsed_row row;
 	char label[NEO4J_NAME_MAX], key[NEO4J_NAME_MAX];
@@ -133,7 +133,7 @@ static void parse_value(struct parsed_row *row, uint32_t column, const json_t *v
 	parsed_row_text(row, column, buf_slice(&row->buf));
 }
 
-/* Of the answer's row number i, which has one node. */
+/* Parses the node in row i of a result into n->row. */
 static void parse_node(struct neo4j *n, const json_t *rows, size_t i)
 {
 	json_t *node = json_array_get(json_object_get(json_array_get(rows, i), "row"), 0);

@@ -161,7 +161,7 @@ int neo4j_server_open(struct neo4j_server *s, const struct connect_options *o, s
 	snprintf(s->path, sizeof(s->path), "/db/%s/tx/commit", buf_str(&text));
 	buf_done(&text);
 	rc = ask_version(s, e);
-	/* A server that has databases says which one is missing. */
+	/* HTTP 404: try Neo4j 3's path. A missing database gives a different error. */
 	if (rc == ERR_NOT_FOUND) {
 		snprintf(s->path, sizeof(s->path), "/db/data/transaction/commit");
 		rc = ask_version(s, e);

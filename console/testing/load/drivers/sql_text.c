@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Where exact decimals end: SQLite keeps them as floating-point numbers. */
+/* The most digits that a decimal keeps exactly: SQLite stores it as a floating-point number. */
 #define DROVER_DIGITS_MAX 15
 
 /* # stands for the length or width. Types with an empty entry are written by put_type_of. */
@@ -110,7 +110,7 @@ void sql_put_text(struct buf *b, enum sql_dialect d, const char *text)
 {
 	bool backslash = strchr(text, '\\') != NULL;
 
-	/* PostgreSQL: whatever standard_conforming_strings is. */
+	/* An E'' literal means the same whatever standard_conforming_strings is set to. */
 	if (d == SQL_OF_POSTGRESQL && backslash)
 		buf_put_text(b, "E");
 	put_quoted(b, text, '\'', backslash && d != SQL_OF_DROVER);
@@ -204,7 +204,7 @@ static int refuse(const struct data_table *t, uint32_t column, struct err *e, in
 		       what);
 }
 
-/* MySQL has names of the characters up to U+FFFF, without a space at the end. */
+/* MySQL allows only characters up to U+FFFF in a name, and no trailing space. */
 static bool is_mysql_name(const char *name)
 {
 	size_t n = strlen(name);

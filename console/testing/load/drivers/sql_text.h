@@ -52,7 +52,7 @@ void sql_put_foreign(struct buf *b, enum sql_dialect d, const struct data_table 
 bool sql_has_unique_index(const struct data_table *t);
 bool sql_has_constraints(const struct data_table *t); /* beside its primary key */
 
-/* Whether such a table can exist, as far as the server need not be asked. ERR_INVALID, ERR_LIMIT:
+/* Checks the table against the dialect's limits, without asking the server. ERR_INVALID, ERR_LIMIT:
  * the text names the table, the column and the limit. */
 int sql_check(enum sql_dialect d, const struct data_table *t, struct err *e);
 

@@ -69,7 +69,7 @@ static void put_value(struct buf *b, const struct result_phase *p, enum metric_i
 	put_cell(b, "n", text);
 }
 
-/* Titles separated by |; those after "#" are of numbers. */
+/* Begins a table. Its titles are separated by |; a leading "#" marks a numeric column. */
 static void put_head(struct buf *b, const char *titles)
 {
 	buf_printf(b, "<div class=wide><table><thead><tr>");

@@ -21,7 +21,7 @@ const char *details_caveat(const struct aggregate *a);
 /* "passed", "failed", "limits exceeded" */
 const char *details_verdict(const struct aggregate *a, const struct limits *l);
 
-/* Cells. The unit of a value is left to the heading. */
+/* These add a cell to the grid. Values have no unit, because the heading shows it. */
 void details_count(struct grid *g, uint64_t n);
 void details_value(struct grid *g, const struct result_phase *p, enum metric_id id,
 		   const char *mark);

@@ -27,7 +27,7 @@ static uint32_t begin_ms(const struct result_phase *p, size_t i)
 	return i ? p->intervals[i - 1].at_ms : 0;
 }
 
-/* line 0: what the graph is about; 1: p99 */
+/* The value of interval i. Line 0 is the rate, or p50 in a latency graph; line 1 is p99. */
 static double value(const struct graph *g, size_t i, int line)
 {
 	const struct result_interval *v = &g->phase->intervals[i];

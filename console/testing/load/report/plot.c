@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define COLUMNS 64
-#define ROWS 12 /* at most, above the lowest */
+#define ROWS 12 /* maximum height of the plot, not counting its bottom row */
 #define LEAST_MS 0.001
 
 static int by_rate(const void *a, const void *b)

@@ -170,7 +170,7 @@ static bool errors_cross(const struct limit *l, const struct result_phase *const
 	return limit_is_true(l, limit_errors(l, &sum));
 }
 
-/* The phases that a limit judges. `kind` is space for an operation's. */
+/* Returns the phases that a limit applies to. For a limit on one operation, builds it in *kind. */
 static size_t phases_of(const struct limit *l, const struct aggregate *a, struct result_phase *kind,
 			const struct result_phase *ret_phases[2])
 {

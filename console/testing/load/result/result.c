@@ -145,7 +145,7 @@ json_t *result_json(const struct result *r)
 	return o;
 }
 
-/* Reading. The keys of other tools' files suffice: what is missing beyond them is 0. */
+/* Reading. Only the keys that other tools write too are required; the others default to 0. */
 
 static void copy(char *to, size_t size, const char *from)
 {

@@ -9,8 +9,9 @@
 
 /* Adds the keys of a phase to an object. */
 void result_phase_put(json_t *object, const struct result_phase *p);
-/* Reads them into an empty phase; call result_phase_done after a failure too. Only the keys of
- * other tools' files are required. ERR_INVALID: the text names the key. */
+/* Reads them into an empty phase; call result_phase_done after a failure too. Only
+ * metrics.rows_processed and metrics.duration_ms, which other tools write too, are required.
+ * ERR_INVALID: the text names the key. */
 int result_phase_read(const json_t *object, struct result_phase *p, struct err *e);
 
 /* Parts of it. Lists are empty if there is nothing. */

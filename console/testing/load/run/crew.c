@@ -103,8 +103,8 @@ static void fail(struct crew *c, const struct err *e)
 	pthread_mutex_unlock(&c->lock);
 }
 
-/* Connecting takes a server longer than answering, so it is not measured. Whoever fails to connect
- * now tries again with its first request. */
+/* Connects, then waits for the start, so that no latency includes the slow connecting. A member
+ * that fails to connect now tries again with its first request. */
 static void wait_for_go(struct crew_member *m)
 {
 	struct crew *c = m->crew;

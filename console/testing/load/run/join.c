@@ -47,7 +47,7 @@ struct join {
 	char refused[ERR_TEXT_MAX];
 	bool connected;
 	uint64_t alone_since_ms;
-	char why[ERR_TEXT_MAX]; /* there is no connection */
+	char why[ERR_TEXT_MAX]; /* the reason why there is no connection */
 
 	/* The thread's own: */
 	int fd;

@@ -136,7 +136,7 @@ static int operate(struct crew_member *m, uint64_t planned_us, uint64_t *now_us,
 		crew_count(m, &op, planned_us, *now_us);
 	if (rc != ERR_NOT_FOUND)
 		return rc;
-	/* The others go on, so that it can be said how many are missing. */
+	/* A missing row does not end the run, so that all missing rows can be counted. */
 	atomic_fetch_add(&g->lost_rows, 1);
 	return 0;
 }

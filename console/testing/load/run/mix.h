@@ -34,7 +34,7 @@ struct mix {
  * that still counts. ERR_INVALID: it is not; the text says what to do. */
 int mix_check(const struct mix *m, struct err *e);
 
-/* A range's rows were lost and are filled again: what its rows hold begins anew too. */
+/* Resets a range's rows to version 0 in the ledger, because they were lost and are refilled. */
 int mix_forget(const struct mix *m, size_t range, struct err *e);
 
 /* Returns when the duration is over, or at the first failure that repeating does not help. Adds to

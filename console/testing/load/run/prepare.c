@@ -51,7 +51,7 @@ static bool is_whole(const struct prepare *p, size_t range)
 	return p->ranges[range].n == schema_rows(t, p->options->rows_n);
 }
 
-/* Two workers may do it at the same time, and a server then refuses one of them. */
+/* Creates a range's table. Succeeds if it exists after an error: workers may race to create it. */
 static int create(const struct prepare *p, size_t range, void *ctx, struct err *e)
 {
 	const struct source_kind *kind = p->session->kind;
@@ -73,7 +73,7 @@ static int create(const struct prepare *p, size_t range, void *ctx, struct err *
 struct run_tables {
 	const struct data_table *by_rank[DEAL_TABLES_MAX];
 	struct table_list list;
-	bool linked; /* a foreign key of the schema binds them, in a source that has such */
+	bool linked; /* the schema connects them by a foreign key, which the source enforces */
 	struct found_database *found; /* NULL: it was not needed */
 	struct replace_plan plan;
 };
@@ -287,7 +287,7 @@ static int survey(const struct prepare *p, size_t range, struct tables_found *f,
 	return rc;
 }
 
-/* A worker goes on. Tables that have lost their rows meanwhile begin anew. */
+/* Resumes an interrupted run. Tables that have lost their rows meanwhile are filled again. */
 static int resume(const struct prepare *p, struct run_tables *all, struct err *e)
 {
 	int rc = all->linked ? insist(p, 0, create_all, all, e) : 0;

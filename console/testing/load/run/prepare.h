@@ -5,9 +5,9 @@
  * refuse. So:
  *
  *   - While all wait for the coordinator nobody writes, so every worker looks whether the table has
- *     rows. The one that has its first row drops and makes it.
- *   - Without a coordinator, this is what the worker does that has the whole table. Who shares one
- *     looks for the first row of its own part.
+ *     rows. The worker that owns the table's first row drops and creates it.
+ *   - Without a coordinator, only a worker that owns the whole table does so. A worker that shares
+ *     a table looks for the first row of its own part.
  *
  * Tables that foreign keys connect are replaced and created together, by worker 1. An application's
  * tables are emptied rather than dropped (introspect.h).

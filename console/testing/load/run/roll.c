@@ -65,7 +65,7 @@ bool roll_news(struct roll *r, char ret_text[COORDINATOR_TEXT_MAX])
 	return true;
 }
 
-/* All were added in order, and none is added later. */
+/* Indexing is safe: all workers were added to the aggregate in order, and none is added later. */
 static struct aggregate_worker *entry(const struct roll *r, uint32_t worker)
 {
 	assert(worker < r->workers_n);

@@ -42,7 +42,7 @@ static int find_kind(const struct cli *cli, struct target *t, struct err *e)
 	return err_set(e, ERR_INVALID, "unknown source '%.60s'; use one of %s", name, known);
 }
 
-/* The first line of a file: passwords have no place in a list of processes. */
+/* The password comes from a file's first line, because arguments show in the process list. */
 int target_read_password(struct target *t, const char *path, struct err *e)
 {
 	FILE *f = fopen(path, "re");

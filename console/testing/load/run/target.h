@@ -1,4 +1,4 @@
-/* What `drover load worker` and `drover load verify` are told alike: the schema, the source, and
+/* The flags that `drover load worker` and `drover load verify` share: the schema, the source, and
  * which rows. */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_RUN_TARGET_H
 #define DROVER_CONSOLE_TESTING_LOAD_RUN_TARGET_H

@@ -20,9 +20,9 @@ struct worker {
 	struct result *result;
 	struct deal_range ranges[DEAL_TABLES_MAX];
 	size_t ranges_n;
-	bool lost[DEAL_TABLES_MAX]; /* ranges whose rows were there once */
+	bool lost[DEAL_TABLES_MAX]; /* ranges whose rows vanished after an earlier run */
 	struct session session;	    /* for all but filling and the mixed phase */
-	atomic_bool stop;	    /* stays false: o->stopped tells */
+	atomic_bool stop;	    /* never set: o->stopped is used instead */
 	struct progress *progress;
 	struct partial partial;
 	bool resumed; /* an earlier process has written some of the rows */

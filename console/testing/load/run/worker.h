@@ -51,7 +51,7 @@ struct worker_options {
 	const struct schema *schema;
 	const uint32_t *tables; /* indices of those to be filled */
 	uint32_t tables_n;
-	uint64_t rows_n; /* of each table that does not say itself */
+	uint64_t rows_n; /* row count of tables for which the schema sets none */
 	uint64_t seed;
 	const struct source_kind *kind;
 	struct connect_options source;

@@ -24,7 +24,7 @@ static int at_line(const struct sql_workload *w, unsigned line, int rc, struct e
 	return rc;
 }
 
-/* For a request that committed nothing: without its response, only the connection is lost. */
+/* For a request that cannot have committed: turns an unknown outcome into ERR_CLOSED. */
 static int not_committed(struct sql_link *l, int rc, struct err *e)
 {
 	if (rc != ERR_UNKNOWN_OUTCOME)

@@ -91,7 +91,7 @@ struct sql_action {
 
 struct sql_operation {
 	const char *name;
-	double weight, weights; /* its own; with those before it */
+	double weight, weights; /* its own; the sum of its own and all earlier ones */
 	bool writes;
 	struct sql_action action; /* a transaction if it has steps */
 };

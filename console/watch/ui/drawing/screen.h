@@ -28,7 +28,7 @@ enum screen_input screen_read(unsigned *ret_key, int *ret_y, int *ret_x);
 /* Makes everything that was drawn visible. */
 void screen_show(void);
 
-/* Whether the line has time for a drawing that no key has asked for (flow.h). */
+/* Whether the terminal has caught up enough for a redraw that no key press caused (flow.h). */
 bool screen_is_free(void);
 
 #endif

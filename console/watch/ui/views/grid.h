@@ -19,7 +19,7 @@ struct grid_column {
 /* Zeroed: empty. */
 struct grid {
 	struct list list;
-	json_t *all, *rows; /* those that pass the filter */
+	json_t *all, *rows; /* `rows`: those of `all` that pass the filter */
 	char filter[UI_FILTER_MAX];
 	struct grid_column *columns;
 	size_t columns_n;

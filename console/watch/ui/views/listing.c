@@ -214,7 +214,7 @@ void listing_search(struct ui *ui, const char *where, const struct field *fields
 	argv[4] = n < 0 ? terms : NULL;
 	for (int i = 0; i < n; i++)
 		argv[4 + i] = words[i];
-	/* The live list knows only plain words. */
+	/* Clear the view's filter if it has search syntax: it matches only plain words. */
 	if (strpbrk(terms, ":'\""))
 		ui->filters[ui->view][0] = 0;
 	snprintf(title, sizeof title, "search %s %s", where, terms);

@@ -281,7 +281,7 @@ static void fit_columns(const struct model *m, int room, int trouble, int *ret_w
 		ranks[c] = columns[c].rank;
 	}
 	widths[NODE_COLUMN_NAME] = name > NAME_WIDTH_MIN ? name : NAME_WIDTH_MIN;
-	/* In steps, so that the columns stay in place while its numbers change. */
+	/* Round the width up, so that columns stay in place while numbers in the text change. */
 	trouble = (trouble + 7) / 8 * 8;
 	widths[NODE_COLUMN_TROUBLE] = trouble < room / 2 ? trouble : room / 2;
 	if (!replicas)

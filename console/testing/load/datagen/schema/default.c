@@ -188,7 +188,7 @@ int schema_default_generator(const struct schema_reading *r, const struct data_t
 	case DATA_DURATION:
 		set_range(g, 1, 86400, 1);
 		return 0;
-	case DATA_THING: /* in a list; others are references */
+	case DATA_THING: /* only as a list element; a column of this type is a reference */
 		return set_pattern(r, g, "{word}:{rand:4}");
 	case DATA_CHAR:
 	case DATA_VAR_CHAR:

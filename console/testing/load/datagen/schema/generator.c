@@ -408,7 +408,7 @@ static int refuse_word(const struct schema_reading *r, const struct tree *at, co
 			     word, near);
 }
 
-/* The generators that would do instead. */
+/* Rejects a generator that does not fit the column's type, and lists those that do. */
 static int refuse_type(const struct making *m)
 {
 	enum data_kind kind = m->column->type.kind;

@@ -46,7 +46,7 @@ static bool has_many_values(const struct data_type *type)
 	       (is_text(type) && type->length >= ROOMY_LENGTH);
 }
 
-/* Chooses the columns by which rows are recognized all the same. */
+/* Chooses the columns that identify a row in place of a primary key. */
 static int choose_key(const struct planning *p)
 {
 	struct data_table *t = p->t;
@@ -241,7 +241,7 @@ static bool is_referenced(const struct planning *p)
 	return false;
 }
 
-/* The last resort, for a key by which no row is looked up. */
+/* Last resort for a key that no lookup uses: makes its self-reference point to the row itself. */
 static bool refer_to_own_row(const struct planning *p)
 {
 	if (schema_columns_within(p->key, &p->t->primary) || is_referenced(p))

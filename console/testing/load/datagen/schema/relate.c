@@ -189,7 +189,7 @@ bool schema_can_be_key(const struct data_type *type)
 	       type->kind != DATA_THING;
 }
 
-/* Marks the columns that the primary key or an index constrains by themselves. */
+/* Marks a column unique if it alone is a key or unique index; checks primary key columns. */
 static int constrain(const struct schema_reading *r, uint32_t table, uint32_t column)
 {
 	const struct data_table *t = &r->schema->tables[table];

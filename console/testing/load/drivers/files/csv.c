@@ -112,7 +112,7 @@ static struct field take_field(struct slice *line, char separator)
 			*to++ = *from;
 		}
 	}
-	/* After a closing quote there should be nothing, but some write there. */
+	/* Some programs write text after a closing quote; keep it as part of the field. */
 	uint8_t *next = from < end ? memchr(from, separator, (size_t)(end - from)) : NULL;
 	if (!next)
 		next = end;

@@ -12,7 +12,7 @@ struct found_column {
 	const char *declared;  /* its type in the server's words */
 	const char *type;      /* in YAML; NULL: a schema file has nothing like it */
 	const char *generator; /* in YAML, if the type needs one; NULL: none */
-	bool exact;	       /* `type` is created as what was declared */
+	bool exact;	       /* creating `type` gives the declared type again */
 	bool nullable, is_unsigned, has_default, generated;
 	bool counts;  /* AUTO_INCREMENT, a sequence or an identity */
 	bool lenient; /* under SQLite's rules it takes any value */
@@ -38,7 +38,7 @@ struct found_key {
 	const char *referenced[FOUND_KEY_MAX]; /* "": that of the parent's primary key */
 	const char *on_delete, *on_update;
 	const char *obstacle;	/* why a schema file cannot have it: "is partial" */
-	const char *detail;	/* what it loses there: "descending order" */
+	const char *detail;	/* what a schema file omits of it: "descending order" */
 	const char *definition; /* in SQL, if the server tells it */
 	bool always_null;	/* decided for the schema file */
 	struct found_key *next;
@@ -66,7 +66,7 @@ struct found_table {
 struct found_database {
 	enum sql_dialect dialect;
 	struct pool pool;
-	bool no_memory; /* something is missing for that reason */
+	bool no_memory; /* an allocation failed, so the description is incomplete */
 	struct found_table *tables;
 	struct found_note *notes; /* that concern no table */
 };

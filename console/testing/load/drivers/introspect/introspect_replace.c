@@ -219,7 +219,7 @@ int introspect_replace(const struct found_database *d, struct source *s, struct 
 		return replace_at_once(d, s, tables, plan->keep, e);
 	if (d->dialect == SQL_OF_DROVER || !d->tables)
 		return replace_in_turn(d, s, tables, verb, e);
-	/* No row is left that could refer to one that is gone. */
+	/* Safe without the checks: no row will remain that could refer to a deleted one. */
 	int rc = s->kind->sql(s, "SET foreign_key_checks = 0", NULL, e);
 	return rc ? rc : replace_in_turn(d, s, tables, plan->keep ? "TRUNCATE TABLE " : verb, e);
 }

@@ -34,7 +34,7 @@ struct mysql {
 	struct connect_options options;
 	enum sql_dialect dialect;
 	uint32_t values_max; /* parameters of one statement */
-	bool missing;	     /* the database */
+	bool missing;	     /* the database does not exist */
 	struct buf text;     /* a statement */
 	struct mysql_table *tables;
 	size_t tables_n;
@@ -138,7 +138,7 @@ static int open_other(const struct mysql *m, struct mysql_link *ret_link, struct
 	return rc;
 }
 
-/* Gives the errors of foreign keys their code. */
+/* Turns a foreign key violation into ERR_STALE (source.h). */
 static int recode(const struct mysql_link *l, int rc, struct err *e)
 {
 	if (rc != ERR_REFUSED ||
@@ -424,7 +424,7 @@ static int write_rows(struct mysql *m, struct mysql_table *t, const struct sourc
 		      uint64_t *bytes, struct err *e)
 {
 	uint32_t portion = portion_of(m, t->table, batch->n);
-	/* A transaction of drover fits into one entry of its log, as a request does. */
+	/* No BEGIN for drover: a transaction must fit into one log entry, like a request. */
 	bool whole = m->dialect == SQL_OF_MYSQL, begun = false, written = false;
 	int rc = make_room(t, portion, e);
 

@@ -17,7 +17,7 @@ static const struct {
 	{"40001", ERR_CONFLICT}, /* serialization failure */
 	{"40P01", ERR_CONFLICT}, /* deadlock */
 	{"23505", ERR_EXISTS},	  {"42P07", ERR_EXISTS}, {"42P04", ERR_EXISTS},
-	{"42710", ERR_EXISTS},	  /* the type of a table that another one creates */
+	{"42710", ERR_EXISTS},	  /* row type of a table that is created concurrently */
 	{"42P01", ERR_NOT_FOUND}, /* table */
 	{"3D000", ERR_NOT_FOUND}, /* database */
 	{"53100", ERR_DISK_FULL}, {"53", ERR_BUSY},	 {"55P03", ERR_BUSY}, /* lock timeout */
@@ -37,7 +37,7 @@ static int code_of(const char *state)
 	return ERR_REFUSED;
 }
 
-/* libpq's texts are lines. */
+/* Turns a message of libpq into a single line, without the final newline. */
 static void trim(char *text)
 {
 	size_t n = strlen(text);

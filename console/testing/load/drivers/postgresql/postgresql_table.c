@@ -142,7 +142,8 @@ int postgresql_make_key(struct postgresql *p, const struct data_table *t, struct
 
 /* Returns statements that move each sequence of a table up to the greatest value of its column. A
  * sequence is either owned by the column or named in its default. OFFSET 0 keeps
- * pg_get_serial_sequence from seeing dropped columns, at which it fails. The table follows. */
+ * pg_get_serial_sequence from seeing dropped columns, at which it fails. The caller appends the
+ * table. */
 /* clang-format off */
 static const char find_sequences[] =
 	"SELECT string_agg(format('SELECT setval(%L, m) FROM (SELECT max(%I) m FROM %s) x"
