@@ -25,13 +25,10 @@ bool namespace_list_is_sharded(const struct namespace_list_row *row)
 
 json_t *namespace_list_json(const struct namespace_list_row *row)
 {
-	struct buf options;
-
-	buf_init(&options, 1024);
-	namespace_options_put(&row->options, &options);
+	struct namespace_options_text options = namespace_options_text(&row->options);
 	json_t *o = json_pack("{s:I,s:s,s:i,s:s*}", "id", (json_int_t)row->id, "name", row->name,
 			      "group", (int)row->group, "options",
-			      options.len ? buf_str(&options) : NULL);
+			      options.text[0] ? options.text : NULL);
 	bool has_old = namespace_options_undo(&row->options) ||
 		       row->options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL;
 	json_object_set_new(o, "undo",
@@ -40,7 +37,6 @@ json_t *namespace_list_json(const struct namespace_list_row *row)
 	if (row->options.keep_log_after)
 		json_object_set_new(o, "keep_log_after",
 				    json_integer((json_int_t)row->options.keep_log_after));
-	buf_done(&options);
 	return o;
 }
 

@@ -11,7 +11,7 @@
 
 #include "agent/members/member_list.h"
 #include "agent/members/users.h"
-#include "agent/sql/namespace_options.h"
+#include "common/proto/namespace_options.h"
 #include "common/buf.h"
 #include "common/err.h"
 #include "common/proto/sql.h"

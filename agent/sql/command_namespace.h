@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_SQL_COMMAND_NAMESPACE_H
 #define DROVER_AGENT_SQL_COMMAND_NAMESPACE_H
 
-#include "agent/sql/namespace_options.h"
+#include "common/proto/namespace_options.h"
 #include "common/proto/sql.h"
 
 /* CREATE NAMESPACE [IF NOT EXISTS] name [WITH (options)]; ALTER NAMESPACE name WITH|SET (options);

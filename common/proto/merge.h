@@ -29,10 +29,4 @@ static inline bool merge_is_bookkeeping(struct slice table)
 	return slice_begins(table, MERGE_PREFIX);
 }
 
-/* For a namespace's options, as system.namespaces has them. */
-static inline bool merge_is_enabled(const char *options)
-{
-	return strstr(options, "CONFLICTS = 'MERGE'") != NULL;
-}
-
 #endif

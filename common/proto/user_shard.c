@@ -73,11 +73,3 @@ int user_shard_feed(const char *namespace, unsigned shards_n, const char *shard,
 			namespace, option, shards_n);
 	return 0;
 }
-
-unsigned user_shard_count(const char *options)
-{
-	static const char name[] = "USER_SHARDS = ";
-	const char *at = strstr(options, name);
-
-	return at ? (unsigned)strtoul(at + strlen(name), NULL, 10) : 0;
-}

@@ -37,7 +37,4 @@ bool user_shard_within(struct slice namespace, const char *parent);
 int user_shard_feed(const char *namespace, unsigned shards_n, const char *shard, const char *option,
 		    char ret_name[SQL_NAMESPACE_MAX], struct err *e);
 
-/* USER_SHARDS in a namespace's options as system.namespaces has them; 0: not given. */
-unsigned user_shard_count(const char *options);
-
 #endif

@@ -117,7 +117,7 @@ void local_namespace_options(struct service *svc, struct slice namespace, struct
 		return;
 	if (row.options.of[OPTION_ACCESS] == ACCESS_READ_ONLY)
 		row.options.of[OPTION_ACCESS] = ACCESS_READ_WRITE;
-	namespace_options_put(&row.options, b);
+	buf_put_text(b, namespace_options_text(&row.options).text);
 }
 
 uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,

@@ -87,7 +87,7 @@ bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name); /* 
 /* Its USER_SHARDS (common/proto/user_shard.h); 0 also for a shard itself. */
 unsigned local_user_shards(struct service *svc, struct slice namespace);
 bool local_is_writable(struct service *svc, struct slice namespace); /* by its ACCESS */
-/* Appends its options for a dump, as namespace_options_put() does. A dump that was READ_ONLY could
+/* Appends its options for a dump, from namespace_options_text(). A dump that was READ_ONLY could
  * not be loaded, so that is left out. */
 void local_namespace_options(struct service *svc, struct slice namespace, struct buf *b);
 /* As users_privileges. An empty name means "main". */

@@ -43,18 +43,15 @@ static json_t *list_namespaces(struct asking *a)
 		return list;
 	for (size_t i = 0; i < n; i++) {
 		struct core_view v;
-		struct buf options;
 		service_view(a->service, rows[i].group, &v);
-		buf_init(&options, 1024);
-		namespace_options_put(&rows[i].options, &options);
 		json_array_append_new(
 			list,
 			json_pack("{s:I,s:s,s:i,s:i,s:s,s:s,s:I}", "id", (json_int_t)rows[i].id,
 				  "name", rows[i].name, "group_id", (int)rows[i].group, "leader_id",
-				  (int)v.leader, "options", buf_str(&options), "access",
+				  (int)v.leader, "options",
+				  namespace_options_text(&rows[i].options).text, "access",
 				  namespace_options_word(&rows[i].options, OPTION_ACCESS),
 				  "keep_log_after", (json_int_t)rows[i].options.keep_log_after));
-		buf_done(&options);
 	}
 	free(rows);
 	return list;

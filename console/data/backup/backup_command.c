@@ -323,9 +323,8 @@ static int prepare(struct saving *s, const struct cluster_view *view, const json
 	snprintf(s->stamp.cluster_id, sizeof s->stamp.cluster_id, "%s", cli->conf->id);
 	snprintf(s->stamp.namespace, sizeof s->stamp.namespace, "%s",
 		 json_field_text(namespace, "name"));
-	snprintf(s->stamp.options, sizeof s->stamp.options, "%s",
-		 json_field_text(namespace, "options"));
-	if (stamp_is_loading(&s->stamp))
+	s->stamp.options = namespaces_options(namespace);
+	if (s->stamp.options.of[OPTION_ACCESS] == ACCESS_LOADING)
 		fprintf(stderr,
 			"drover backup: warning: %s is incomplete, because its import is "
 			"unfinished\n",
@@ -439,7 +438,7 @@ static int save_named(struct cli *cli, const struct cluster_view *view, const js
 	if (cli_flag(cli, "allow-missing"))
 		return cli_usage(cli, "--allow-missing requires a directory");
 	const json_t *found = namespaces_find(list, cli_text(cli, "namespace"), &e);
-	if (user_shard_count(json_field_text(found, "options")))
+	if (namespaces_options(found).of[OPTION_USER_SHARDS])
 		return cli_usage(
 			cli,
 			"namespace %s has user shards, which need a file each; back up to a "

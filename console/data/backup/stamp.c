@@ -19,8 +19,9 @@ static void take_newer(sqlite3_stmt *stmt, struct stamp *s)
 		const char *name = sqlite3_column_name(stmt, i);
 		if (name && strcmp(name, "incarnation") == 0)
 			s->incarnation = (uint64_t)sqlite3_column_int64(stmt, i);
-		else if (name && strcmp(name, "options") == 0)
-			take_text(stmt, i, s->options, sizeof s->options);
+		else if (name && strcmp(name, "options") == 0 && sqlite3_column_text(stmt, i))
+			s->options =
+				namespace_options_read((const char *)sqlite3_column_text(stmt, i));
 	}
 }
 
@@ -63,6 +64,7 @@ int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err
 
 static int bind_all(sqlite3_stmt *stmt, const struct stamp *s, struct err *e)
 {
+	const struct namespace_options_text options = namespace_options_text(&s->options);
 	const struct value values[] = {
 		value_text(slice_str(s->cluster_id)),
 		value_text(slice_str(s->namespace)),
@@ -72,7 +74,7 @@ static int bind_all(sqlite3_stmt *stmt, const struct stamp *s, struct err *e)
 		value_int((int64_t)s->term),
 		value_text(slice_str(s->made_at)),
 		s->incarnation ? value_int((int64_t)s->incarnation) : value_null(),
-		value_text(slice_str(s->options)),
+		value_text(slice_str(options.text)),
 	};
 	int rc = 0;
 
@@ -129,26 +131,4 @@ int stamp_read_ids(sqlite3 *db, json_t **ret_ids, struct err *e)
 		*ret_ids = json_loads((const char *)sqlite3_column_text(stmt, 0), 0, NULL);
 	sqlite3_finalize(stmt);
 	return rc < 0 ? rc : 0;
-}
-
-bool stamp_is_loading(const struct stamp *s)
-{
-	return strstr(s->options, "ACCESS = 'LOADING'") != NULL;
-}
-
-bool stamp_has_conflicts(const struct stamp *s)
-{
-	return strstr(s->options, "CONFLICTS = ") != NULL;
-}
-
-bool stamp_drop_access(struct stamp *s)
-{
-	char *last = strstr(s->options, "ACCESS = ");
-
-	if (!last)
-		return false;
-	while (last > s->options && *last != ',')
-		last--;
-	*last = 0;
-	return true;
 }

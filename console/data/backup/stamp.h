@@ -9,6 +9,7 @@
 #include "common/proto/sql.h"
 #include "console/data/backup/db.h"
 #include "console/data/feed/moment.h"
+#include "common/proto/namespace_options.h"
 
 #include <jansson.h>
 
@@ -20,7 +21,7 @@ struct stamp {
 	uint64_t seq, term; /* the last entry that the backup contains */
 	char made_at[CLOCK_TEXT_BYTES];
 	uint64_t incarnation; /* the id that seq refers to; 0: not known */
-	char options[128];    /* of the namespace, as in CREATE NAMESPACE; "": none */
+	struct namespace_options options;
 };
 
 /* If the file is not a drover backup, *ret_there is false and *ret_stamp stays as it is. */
@@ -31,12 +32,5 @@ int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e);
 int stamp_write_ids(sqlite3 *db, struct err *e);
 /* *ret_ids stays as it is if the file has none. */
 int stamp_read_ids(sqlite3 *db, json_t **ret_ids, struct err *e);
-
-/* Whether the namespace's import was unfinished. */
-bool stamp_is_loading(const struct stamp *s);
-/* Whether the namespace has, or has had, offline writes enabled. */
-bool stamp_has_conflicts(const struct stamp *s);
-/* Removes the option ACCESS, and returns whether it was there. */
-bool stamp_drop_access(struct stamp *s);
 
 #endif

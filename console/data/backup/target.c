@@ -196,14 +196,14 @@ int target_make(struct target *t, struct err *e)
 {
 	static const char *const first[] = {"PRAGMA user_version = 0"};
 	uint64_t end_ms = clock_mono_ms() + SEEN_MS;
-	const char *options = t->options ? t->options : "";
+	const struct namespace_options_text options = namespace_options_text(&t->options);
 	char shard[SQL_NAMESPACE_MAX];
 	int rc = 0;
 
-	if (!t->exists || options[0])
+	if (!t->exists || options.text[0])
 		rc = run_on_name(t,
 				 t->exists ? "ALTER NAMESPACE" : "CREATE NAMESPACE IF NOT EXISTS",
-				 options, e);
+				 options.text, e);
 	while (!rc) {
 		rc = run(t, t->namespace, first, 1, e);
 		if (rc != ERR_NOT_FOUND || clock_mono_ms() > end_ms)
@@ -212,7 +212,7 @@ int target_make(struct target *t, struct err *e)
 		rc = 0;
 	}
 	t->exists = t->exists || !rc;
-	for (unsigned i = 1; i <= user_shard_count(options) && !rc; i++) {
+	for (unsigned i = 1; i <= t->options.of[OPTION_USER_SHARDS] && !rc; i++) {
 		user_shard_name(t->namespace, i, shard);
 		rc = run(t, shard, mark, 1, e);
 	}

@@ -6,6 +6,7 @@
 #define DROVER_CONSOLE_DATA_BACKUP_TARGET_H
 
 #include "common/client.h"
+#include "common/proto/namespace_options.h"
 
 #include <sqlite3.h>
 
@@ -13,8 +14,8 @@ struct target {
 	struct client *client;
 	const char *namespace;
 	bool exists;
-	uint64_t objects;    /* number of tables, views and so on, without drover's own */
-	const char *options; /* that target_make() gives it, as in CREATE NAMESPACE; may be NULL */
+	uint64_t objects; /* number of tables, views and so on, without drover's own */
+	struct namespace_options options; /* that target_make() gives it */
 };
 
 /* Finds out what exists now. Asks the leader, so the answer is up to date. */

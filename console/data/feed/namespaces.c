@@ -42,6 +42,14 @@ const json_t *namespaces_find(const json_t *list, const char *name, struct err *
 	return NULL;
 }
 
+struct namespace_options namespaces_options(const json_t *namespace)
+{
+	struct namespace_options o = namespace_options_read(json_field_text(namespace, "options"));
+
+	o.keep_log_after = json_field_count(namespace, "keep_log_after");
+	return o;
+}
+
 const char *namespaces_name(const json_t *list, uint64_t id)
 {
 	return json_string_value(json_object_get(json_find(list, "id", (int64_t)id), "name"));

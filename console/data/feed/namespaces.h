@@ -7,6 +7,7 @@
 
 #include "common/client.h"
 #include "common/config/conf.h"
+#include "common/proto/namespace_options.h"
 
 #include <jansson.h>
 
@@ -19,6 +20,9 @@ int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **r
 int namespaces_ask_node(struct client *c, uint32_t node, json_t **ret_list, struct err *e);
 /* Ignores case. If there is no such namespace, returns NULL and fills *e (ERR_NOT_FOUND). */
 const json_t *namespaces_find(const json_t *list, const char *name, struct err *e);
+
+/* The options of an element of the list. NULL has none. */
+struct namespace_options namespaces_options(const json_t *namespace);
 
 /* Returns NULL if the list does not contain the id. */
 const char *namespaces_name(const json_t *list, uint64_t id);

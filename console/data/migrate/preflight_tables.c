@@ -5,6 +5,7 @@
 #include "common/mysql/parse/lexer.h"
 #include "common/proto/user_shard.h"
 #include "console/data/migrate/relation.h"
+#include "common/proto/namespace_options.h"
 
 #include <inttypes.h>
 #include <strings.h>
@@ -135,7 +136,8 @@ static int check_exportable(struct preflight *p, const char *database, struct er
 			 "SELECT options FROM system.namespaces WHERE lower(name) = lower(%Q)",
 			 database))
 		return e->code;
-	if (user_shard_number(database) || user_shard_count(remote_text(&rows, 0, 0)))
+	if (user_shard_number(database) ||
+	    namespace_options_read(remote_text(&rows, 0, 0)).of[OPTION_USER_SHARDS])
 		preflight_add(p, FINDING_ERROR, advice, "user shards cannot be exported");
 	remote_rows_done(&rows);
 	int rc = remote_query(

@@ -2,6 +2,7 @@
 
 #include "common/client_json.h"
 #include "console/cluster/members.h"
+#include "console/data/feed/namespaces.h"
 
 #include <strings.h>
 
@@ -79,7 +80,7 @@ static int may_queue(struct cli *cli, const char *namespace, struct err *e)
 
 	json_array_foreach(all, i, one)
 	{
-		if (strstr(json_field_text(one, "options"), "CONFLICTS") &&
+		if (namespaces_options(one).given & 1u << OPTION_CONFLICTS &&
 		    (!namespace || strcasecmp(json_field_text(one, "name"), namespace) == 0))
 			rc = 1;
 	}

@@ -7,6 +7,7 @@
 #include "console/cli/cli.h"
 #include "console/cluster/settings.h"
 #include "console/data/offline/queues.h"
+#include "console/data/feed/namespaces.h"
 
 #include <strings.h>
 
@@ -120,7 +121,7 @@ int send_prepare(struct cli *cli, struct queue_sending *s, struct err *e)
 	json_array_foreach(all, i, one)
 	{
 		if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
-		    merge_is_enabled(json_field_text(one, "options")))
+		    namespaces_options(one).of[OPTION_CONFLICTS] == CONFLICTS_MERGE)
 			s->ns = json_field_count(one, "id");
 	}
 	json_decref(all);

@@ -78,7 +78,8 @@ static int put(struct install *s, int fd, const char *movable, const char *name,
 static int put_database(struct install *s, const struct rebuild_database *f, bool movable, int list,
 			struct err *e)
 {
-	const char *options = f->stamp.options;
+	const struct namespace_options_text printed = namespace_options_text(&f->stamp.options);
+	const char *options = printed.text;
 	char name[32];
 
 	if (dprintf(list, "%" PRIu64 " %" PRIu64 " %s %s%s%s%s\n", f->id, f->bytes, f->digest,

@@ -8,6 +8,7 @@
 #include "console/data/repository/own.h"
 #include "console/data/repository/request.h"
 #include "console/text/progress.h"
+#include "console/data/feed/namespaces.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -24,13 +25,13 @@ static int finish_namespace(const char *dir, const json_t *result, const json_t 
 		.seq = json_field_count(namespace, "seq"),
 		.term = json_field_count(namespace, "term"),
 		.incarnation = json_field_count(result, "incarnation"),
+		.options = namespaces_options(namespace),
 	};
 	char to[PATH_MAX];
 
 	snprintf(stamp.cluster_id, sizeof stamp.cluster_id, "%s",
 		 json_field_text(result, "cluster_id"));
 	snprintf(stamp.namespace, sizeof stamp.namespace, "%s", json_field_text(namespace, "name"));
-	snprintf(stamp.options, sizeof stamp.options, "%s", json_field_text(namespace, "options"));
 	clock_format_us(json_field_count(result, "time_us"), stamp.made_at);
 	snprintf(to, sizeof to, "%s/%s.db", dir, stamp.namespace);
 	int rc = access(from, F_OK) == 0 ? 0 : durable_mark(from, e);

@@ -131,7 +131,7 @@ static int check_readable(const struct restore_item *r, struct err *e)
  * tables would be restored to shards in which they are not looked up. */
 static int check_user_shards(const struct restore_item *r, bool copies_rows, struct err *e)
 {
-	unsigned has = 0, needs = user_shard_count(r->stamp.options);
+	unsigned has = 0, needs = r->stamp.options.of[OPTION_USER_SHARDS];
 	int rc = r->target.exists ? target_user_shards(&r->target, &has, e) : 0;
 
 	if (rc || !r->target.exists)
@@ -165,6 +165,7 @@ int restore_item_confirm(struct restore_item *r)
 	    check_user_shards(r, false, &e))
 		return cli_fail(r->cli, &e);
 	r->target.options = r->stamp.options;
+	r->target.options.of[OPTION_ACCESS] = ACCESS_READ_WRITE; /* or it could not be filled */
 	if (r->cli->dry_run) {
 		printf("%s would be restored from %s: %s\n", r->namespace, r->shown,
 		       !t->exists	? "it would be created"
@@ -296,7 +297,7 @@ static uint64_t merged_us(const struct restore_item *r)
 {
 	uint64_t made_us = 0;
 
-	if (r->files || !stamp_has_conflicts(&r->stamp))
+	if (r->files || !(r->stamp.options.given & 1u << OPTION_CONFLICTS))
 		return 0;
 	if (moment_parse(r->stamp.made_at, &made_us, NULL) || !made_us)
 		return clock_wall_us();
@@ -323,11 +324,11 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 	if (!rc)
 		rc = restore_events_prepare(&r->events, o.client, o.namespace, e);
 	/* User shards can be made only with their namespace. */
-	if (!rc && (was_there || (!r->parent && user_shard_count(r->stamp.options))))
+	if (!rc && (was_there || (!r->parent && r->stamp.options.of[OPTION_USER_SHARDS])))
 		rc = target_empty(&r->target, e);
 	if (rc)
 		return rc;
-	if (stamp_drop_access(&r->stamp))
+	if (r->stamp.options.of[OPTION_ACCESS] != ACCESS_READ_WRITE)
 		fprintf(stderr,
 			"drover restore: warning: %s will be writable, unlike its original\n",
 			r->namespace);
@@ -415,7 +416,7 @@ static int check_finished(struct restore_item *r, struct err *e)
 	r->lacks_positions = !rc && restore_lacks_positions(db);
 	if (!rc)
 		rc = restore_check_finished(db, &why);
-	if (!rc && stamp_is_loading(&r->stamp))
+	if (!rc && r->stamp.options.of[OPTION_ACCESS] == ACCESS_LOADING)
 		rc = err_set(&why, ERR_REFUSED,
 			     "it is incomplete, because its import was unfinished");
 	sqlite3_close(db);
@@ -448,10 +449,10 @@ int restore_item_check(struct restore_item *r, struct err *e)
 
 static int finish_installed(struct restore_item *r)
 {
-	struct stamp stamp = r->stamp;
+	bool has_access = r->stamp.options.of[OPTION_ACCESS] != ACCESS_READ_WRITE;
 	const struct restore_options o = {.client = r->cli->client,
 					  .namespace = r->namespace,
-					  .has_access = stamp_drop_access(&stamp),
+					  .has_access = has_access,
 					  .merged_us = merged_us(r),
 					  .lacks_positions = r->lacks_positions};
 	struct err e = {0};
@@ -489,7 +490,7 @@ int restore_item_write(struct restore_item *r)
 
 int restore_item_copy_rows(struct restore_item *r)
 {
-	unsigned shards_n = user_shard_count(r->stamp.options);
+	unsigned shards_n = r->stamp.options.of[OPTION_USER_SHARDS];
 	char as_of[CLOCK_TEXT_BYTES];
 	const struct restore_into o = {r->cli, source(r),    origin(r), r->namespace, told,
 				       r,      &r->progress, shards_n,	as_of};

@@ -203,7 +203,7 @@ static int check_identity(const struct restore_plan *p, const struct restore_ite
  * single shard. */
 static int link_user_shards(struct restore_plan *p, struct restore_item *r, struct err *e)
 {
-	unsigned needs = user_shard_count(r->stamp.options), has = 0;
+	unsigned needs = r->stamp.options.of[OPTION_USER_SHARDS], has = 0;
 	bool copies_rows = cli_given(p->cli, "into"),
 	     is_shard = user_shard_number(r->stamp.namespace);
 
@@ -212,7 +212,7 @@ static int link_user_shards(struct restore_plan *p, struct restore_item *r, stru
 	for (struct restore_item *s = r + 1; !is_shard && s < p->items + p->items_n; s++) {
 		if (user_shard_within(slice_str(s->stamp.namespace), r->stamp.namespace) &&
 		    s->stamp.namespace_id > r->stamp.namespace_id &&
-		    user_shard_count(s->stamp.options) == needs) {
+		    s->stamp.options.of[OPTION_USER_SHARDS] == needs) {
 			s->parent = r;
 			has++;
 		}

@@ -115,12 +115,12 @@ static int open_log(struct undo *u, const json_t *namespace, struct err *e)
 					   .name = namespace_of,
 					   .ctx = u,
 					   .namespace_id = json_field_count(namespace, "id")};
+	const struct namespace_options options = namespaces_options(namespace);
 
 	snprintf(u->namespace, sizeof u->namespace, "%s", json_field_text(namespace, "name"));
 	u->namespace_id = scope.namespace_id;
-	u->sharded = user_shard_number(u->namespace) ||
-		     user_shard_count(json_field_text(namespace, "options"));
-	u->merges = merge_is_enabled(json_field_text(namespace, "options"));
+	u->sharded = user_shard_number(u->namespace) || options.of[OPTION_USER_SHARDS];
+	u->merges = options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE;
 	u->logs_old_values = json_is_true(json_object_get(namespace, "undo"));
 	u->tables.namespace = u->namespace;
 	int rc = full_log_open(&u->log, u->cli, scope.group, u->scratch, e);

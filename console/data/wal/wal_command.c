@@ -342,7 +342,7 @@ static int choose_namespace(struct wal_dump *run, const char *name, struct err *
 	int rc = namespaces_ask(cli->client, cli->conf, &list, e);
 	const json_t *found = rc ? NULL : namespaces_find(list, name, e);
 	unsigned shards_n =
-		user_shard_number(name) ? 0 : user_shard_count(json_field_text(found, "options"));
+		user_shard_number(name) ? 0 : namespaces_options(found).of[OPTION_USER_SHARDS];
 
 	if (found && (rc = user_shard_feed(name, shards_n, cli_text(cli, "shard"), "--shard",
 					   run->namespace, e)) == 0)

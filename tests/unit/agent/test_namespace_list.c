@@ -77,19 +77,16 @@ static void malformed_namespace_statements_are_refused_with_a_reason(void **stat
 static void assert_options(const char *sql, const char *expected)
 {
 	struct namespace_statement s;
-	struct buf json, text;
+	struct buf json;
 	struct err e;
 
 	assert_int_equal(namespace_parse(slice_str(sql), &s, &e), 0);
 	buf_init(&json, 1024);
-	buf_init(&text, 1024);
 	namespace_options_encode(&s.options, &json);
 	struct namespace_options stored = namespace_options_decode(buf_slice(&json));
 	assert_memory_equal(&stored, &s.options, sizeof stored);
-	namespace_options_put(&stored, &text);
-	assert_string_equal(buf_str(&text), expected);
+	assert_string_equal(namespace_options_text(&stored).text, expected);
 	buf_done(&json);
-	buf_done(&text);
 }
 
 static void options_are_parsed_stored_and_shown(void **state)

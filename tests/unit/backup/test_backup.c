@@ -472,6 +472,9 @@ static void a_fetched_file_becomes_a_plain_one(void **state)
 	sqlite3_close(db);
 	struct stamp stamp = backup;
 	snprintf(stamp.made_at, sizeof stamp.made_at, "2026-01-01T00:00:00.000000Z");
+	stamp.options.given = 1u << OPTION_USER_SHARDS;
+	stamp.options.of[OPTION_USER_SHARDS] = 4;
+	strcpy(stamp.options.unknown, "COLOUR = 'RED'");
 	assert_int_equal(finish_file(path, &stamp, true, &e), 0);
 	assert_int_equal(finish_rename(path, to, &e), 0);
 	assert_int_not_equal(access(path, F_OK), 0);
@@ -482,6 +485,7 @@ static void a_fetched_file_becomes_a_plain_one(void **state)
 	struct run run = {.db = db};
 	holds(&run, "SELECT group_concat(name) FROM sqlite_schema", "droverx,drover_backup");
 	holds(&run, "SELECT y FROM droverx", "5");
+	holds(&run, "SELECT options FROM drover_backup", "COLOUR = 'RED', USER_SHARDS = 4");
 	holds(&run, "PRAGMA journal_mode", "delete");
 	sqlite3_close(db);
 	FILE *f = fopen(to, "rb");

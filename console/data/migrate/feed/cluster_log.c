@@ -45,19 +45,19 @@ static int find_one(const json_t *list, const char *name, uint64_t id,
 
 	if (!found)
 		return err_set(e, ERR_REFUSED, "the cluster has no database %s", name);
-	const char *options = json_field_text(found, "options");
+	const struct namespace_options options = namespaces_options(found);
 	*ret_database = (struct cluster_database){
 		.id = (uint64_t)json_field_int(found, "id"),
-		.keep_log_after = (uint64_t)json_field_int(found, "keep_log_after"),
+		.keep_log_after = options.keep_log_after,
 		.group = (uint32_t)json_field_int(found, "group"),
-		.whole_rows = strstr(options, "FEED_ROWS = 'FULL'"),
+		.whole_rows = options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL,
 	};
 	if (id && id != ret_database->id)
 		return err_set(e, ERR_REFUSED,
 			       "database %s was dropped and created again in the cluster; copy it "
 			       "again with --restart",
 			       name);
-	if (strstr(options, "USER_SHARDS"))
+	if (options.of[OPTION_USER_SHARDS])
 		return err_set(e, ERR_REFUSED,
 			       "database %s has user shards, which MySQL lacks; copy its data into "
 			       "an ordinary database, and export that",

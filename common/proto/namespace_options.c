@@ -1,10 +1,11 @@
-#include "agent/sql/namespace_options.h"
+#include "common/proto/namespace_options.h"
 
 #include "common/sql_token.h"
 
 #include <ctype.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdio.h>
 
 #define KEEP_LOG "KEEP_LOG_AFTER"
 
@@ -140,20 +141,51 @@ struct namespace_options namespace_options_decode(struct slice json)
 	return o;
 }
 
-void namespace_options_put(const struct namespace_options *o, struct buf *b)
+static void add_to_list(char *list, size_t size, struct slice item)
 {
-	const char *comma = "";
+	size_t n = strlen(list);
 
+	if ((size_t)snprintf(list + n, size - n, "%s%.*s", n ? ", " : "", (int)item.n,
+			     (const char *)item.p) >= size - n)
+		strcpy(list + size - sizeof "...", "...");
+}
+
+struct namespace_options_text namespace_options_text(const struct namespace_options *o)
+{
+	struct namespace_options_text all;
+	char item[64];
+
+	strcpy(all.text, o->unknown);
 	for (unsigned i = 0; i < NAMESPACE_OPTIONS; i++) {
 		if (o->of[i] == 0)
 			continue;
 		if (options[i].words[0])
-			buf_printf(b, "%s%s = '%s'", comma, options[i].name,
-				   namespace_options_word(o, i));
+			snprintf(item, sizeof item, "%s = '%s'", options[i].name,
+				 namespace_options_word(o, i));
 		else
-			buf_printf(b, "%s%s = %u", comma, options[i].name, o->of[i]);
-		comma = ", ";
+			snprintf(item, sizeof item, "%s = %u", options[i].name, o->of[i]);
+		add_to_list(all.text, sizeof all.text, slice_str(item));
 	}
+	return all;
+}
+
+struct namespace_options namespace_options_read(const char *text)
+{
+	struct slice list = slice_str(text);
+	struct namespace_options all = {0};
+	struct err e;
+
+	for (size_t at = 0; (at = token_skip_space(list, at)) < list.n; token_next(list, &at)) {
+		struct slice item = token_take_item(list, &at);
+		struct namespace_options with_item = all;
+		size_t end = 0;
+		if (parse_one(item, &end, &with_item, &e) == 0 &&
+		    token_peek(item, end).kind == TOKEN_END)
+			all = with_item;
+		else
+			add_to_list(all.unknown, sizeof all.unknown, item);
+	}
+	return all;
 }
 
 const char *namespace_options_word(const struct namespace_options *o, enum namespace_option option)
