@@ -1,12 +1,12 @@
 #include "console/admin/doctor/checks_parts.h"
 
 #include "common/proto/account.h"
-#include "common/proto/user_shard.h"
 #include "common/tls/cert.h"
 #include "console/cluster/control/quote.h"
 #include "console/cluster/problems.h"
 #include "console/cluster/status_proxies.h"
 #include "console/cluster/status_upkeep.h"
+#include "console/data/feed/namespaces.h"
 
 #include <string.h>
 
@@ -249,7 +249,8 @@ void checks_undo(struct check_outcome *o, const struct facts *f)
 	for (size_t i = 0; i < json_array_size(f->namespaces); i++) {
 		const json_t *namespace = json_array_get(f->namespaces, i);
 		const char *name = json_field_text(namespace, "name");
-		if (!json_is_null(json_object_get(namespace, "undo")) || user_shard_number(name))
+		bool is_unset = json_is_null(json_object_get(namespace, "undo"));
+		if (!is_unset || !namespaces_lacks_old_values(namespace))
 			continue;
 		snprintf(command, sizeof command,
 			 "drover sql -e \"ALTER NAMESPACE \\\"%s\\\" WITH (UNDO = 'ON')\"", name);

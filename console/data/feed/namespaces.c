@@ -1,6 +1,7 @@
 #include "console/data/feed/namespaces.h"
 
 #include "common/client_json.h"
+#include "common/proto/user_shard.h"
 
 #include <strings.h>
 
@@ -48,6 +49,12 @@ struct namespace_options namespaces_options(const json_t *namespace)
 
 	o.keep_log_after = json_field_count(namespace, "keep_log_after");
 	return o;
+}
+
+bool namespaces_lacks_old_values(const json_t *namespace)
+{
+	return !json_field_flag(namespace, "undo") &&
+	       !user_shard_number(json_field_text(namespace, "name"));
 }
 
 const char *namespaces_name(const json_t *list, uint64_t id)

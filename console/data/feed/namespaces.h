@@ -23,6 +23,9 @@ const json_t *namespaces_find(const json_t *list, const char *name, struct err *
 
 /* The options of an element of the list. NULL has none. */
 struct namespace_options namespaces_options(const json_t *namespace);
+/* Whether to report that its log has no old values for an undo. Never for a user shard, which has
+ * its parent's options. */
+bool namespaces_lacks_old_values(const json_t *namespace);
 
 /* Returns NULL if the list does not contain the id. */
 const char *namespaces_name(const json_t *list, uint64_t id);

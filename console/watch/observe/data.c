@@ -151,7 +151,7 @@ static json_t *without_old_values(struct cli *cli, struct buf *b)
 	names = json_array();
 	for (size_t i = 0; i < json_array_size(all); i++) {
 		const json_t *namespace = json_array_get(all, i);
-		if (!json_field_flag(namespace, "undo"))
+		if (namespaces_lacks_old_values(namespace))
 			json_array_append(names, json_object_get(namespace, "name"));
 	}
 	size_t n = json_array_size(names);

@@ -194,6 +194,14 @@ def user_shard():
                 attempt(cluster.run, "undo", at["mail~1"], "-d", "mail~1"), "DROP TABLE in mail;")
     follow(db.refuses("a dropped per-user table", at["mail"], "drover restore"))
     check("the command that it prints restores the users' rows", db.read("SELECT * FROM notes"), [(1, 1)])
+    cluster.native("ALTER NAMESPACE mail WITH (UNDO = 'OFF')")
+
+    def without_old_values():
+        names = json.loads(cluster.run("data", "-o", "json"))["undo"]["without_old_values"]
+        return [name for name in names if name.startswith("mail")]
+
+    check("drover data lists a database without old values, but not its user shards",
+          eventually(without_old_values, ["mail"]), ["mail"])
 
 
 def dependent_rows():
