@@ -202,6 +202,21 @@ static void show_table(struct emit *m, const struct catalog *c, const struct cat
 	buf_done(&other);
 }
 
+/* This node may not have heard of a database yet that was created on another. A request for its
+ * catalog finds that out, and the statement is then planned again. false: it need not wait. */
+static bool waits_for_database(struct emit *m, struct slice name)
+{
+	const struct plan_session *s = m->c->session;
+	char database[SQL_NAMESPACE_MAX];
+
+	slice_copy(name, database, sizeof database);
+	if (!database[0] || strchr(database, '~') || mysql_database_is(m, slice_str(database)) ||
+	    !s->vanished || table_set_has(s->vanished, slice_str(database)) ||
+	    !plan_privileges(s, database, slice_str("")))
+		return false;
+	return !schema_collation(m, database);
+}
+
 static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 {
 	const struct plan_session *s = m->c->session;
@@ -220,8 +235,9 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	bool own = !known && my_name_eq(name, slice_str("information_schema"));
 	known = own ? "information_schema" : known;
 	if (!known) {
-		emit_fail(m, 1049, "42000", "Unknown database '%.*s'", (int)name.n,
-			  (const char *)name.p);
+		if (!waits_for_database(m, name))
+			emit_fail(m, 1049, "42000", "Unknown database '%.*s'", (int)name.n,
+				  (const char *)name.p);
 		return;
 	}
 	const struct my_collation *collation =

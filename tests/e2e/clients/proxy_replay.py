@@ -341,14 +341,23 @@ def new_databases():
 
 
 def lagging_node():
-    """A node that has not heard of a database may wait or fail, but must not deny that it exists."""
+    """A node that has not heard of a database must not deny that it exists."""
     lead(1, 1, 1)
     for cut in "n1>n3", "n2>n3":
         cluster.run("fault", "add", cut, "cut", "--yes")
     direct(1).must("CREATE DATABASE unheard_of")
-    result = boss("SHOW CREATE DATABASE unheard_of")
+    result = boss.later("SHOW CREATE DATABASE unheard_of")
+    time.sleep(0.5)
     cluster.run("fault", "clear")
-    assert result != 1049
+    check("SHOW CREATE DATABASE waits until its node has caught up",
+          "CREATE DATABASE `unheard_of`" in str(result.result()), True)
+    missing = ["never_made", "`never_made~1`", "`no name`", "mysql", "x" * 64]
+    check("a database that does not exist is unknown",
+          [boss(f"SHOW CREATE DATABASE {name}") for name in missing], [1049] * len(missing))
+    t = table()
+    boss.must(f"BEGIN; UPDATE {t} SET v = 1 WHERE id = 1; SELECT * FROM {t}")
+    check("and asking for it does not end a transaction",
+          [boss("SHOW CREATE DATABASE never_made"), boss("COMMIT"), rows(t)[0]], [1049, 0, (1, 1)])
 
 
 def without_replay():

@@ -16,9 +16,8 @@ must start all
 wait_for 60 log_has 1 'feature level [5-9]'
 must config set transactions.idle_ms=120000
 for case in ${CASES:-killed_node new_leader frozen_node failure_during_a_replay commit_in_flight new_databases \
-	lock_holder expired without_replay}; do
+	lock_holder expired without_replay lagging_node}; do
 	python_checks proxy_replay.py "$case"
 done
-known_fault='SHOW CREATE DATABASE trusts the list of databases on its node' python_checks proxy_replay.py lagging_node
 verify_ok 'all nodes have the same data'
 finish
