@@ -157,7 +157,7 @@ struct namespace_options_text namespace_options_text(const struct namespace_opti
 
 	strcpy(all.text, o->unknown);
 	for (unsigned i = 0; i < NAMESPACE_OPTIONS; i++) {
-		if (o->of[i] == 0)
+		if (o->of[i] == 0 && !(i == OPTION_CONFLICTS && o->given & 1u << i))
 			continue;
 		if (options[i].words[0])
 			snprintf(item, sizeof item, "%s = '%s'", options[i].name,

@@ -69,7 +69,9 @@ void namespace_options_encode(const struct namespace_options *o, struct buf *b);
 /* An empty text has no options. */
 struct namespace_options namespace_options_decode(struct slice json);
 
-/* The options that differ from their defaults, as SQL: "CONFLICTS = 'MERGE', ..."; "": none. */
+/* The options that differ from their defaults, as SQL: "CONFLICTS = 'MERGE', ..."; "": none.
+ * CONFLICTS = 'STRICT' appears if it was given, since replicas may still have queues from 'MERGE'.
+ */
 struct namespace_options_text namespace_options_text(const struct namespace_options *o);
 /* Reads such a text, from any release. It cannot fail: see `unknown`. */
 struct namespace_options namespace_options_read(const char *text);

@@ -106,6 +106,13 @@ def return_emptied():
                    "ALTER NAMESPACE last WITH (ACCESS = 'READ_ONLY')")
     check("the list names replicas that are missing", offline("list", code=5)["unreachable"], ["n2"])
     refuses("which are not removed", "code 8.*may have offline writes", "member", "remove", "n2", "--yes")
+    merging = cluster.native("SELECT name FROM system.namespaces WHERE options LIKE '%MERGE%'")
+    for name, in merging:
+        cluster.native(f"ALTER NAMESPACE {name} WITH (CONFLICTS = 'STRICT')")
+    refuses("even if no namespace merges any longer", "code 8.*may have offline writes",
+            "member", "remove", "n2", "--yes")
+    for name, in merging:
+        cluster.native(f"ALTER NAMESPACE {name} WITH (CONFLICTS = 'MERGE')")
 
     ini = HOME / "node2/agent.ini"
     rest = re.sub(r"(?m)^(namespaces|tables|offline_mb) *=.*", "", ini.read_text())

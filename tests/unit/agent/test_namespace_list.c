@@ -95,8 +95,9 @@ static void options_are_parsed_stored_and_shown(void **state)
 	assert_options("CREATE NAMESPACE a", "");
 	assert_options("create namespace a with(conflicts=merge,user_shards=32);",
 		       "USER_SHARDS = 32, CONFLICTS = 'MERGE'");
-	assert_options("ALTER NAMESPACE a SET (FEED_ROWS = 'full', CONFLICTS = 'STRICT')",
+	assert_options("ALTER NAMESPACE a SET (FEED_ROWS = 'full', ACCESS = 'READ_WRITE')",
 		       "FEED_ROWS = 'FULL'");
+	assert_options("ALTER NAMESPACE a SET (CONFLICTS = 'STRICT')", "CONFLICTS = 'STRICT'");
 }
 
 static void count_gone(void *ctx, const struct namespace_list_row *row)
