@@ -1,7 +1,6 @@
 #include "agent/stream/filter.h"
 
 #include "common/proto/record_legacy.h"
-#include "common/proto/table_event.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +28,7 @@ bool filter_has_table(const struct stream_names *tables, struct slice table)
 struct filtering {
 	const struct filter_rule *rule;
 	struct record_iter it;
+	struct logged_statement statement;
 	struct buf *out;
 	struct buf own;
 	size_t begun;  /* out's length before the transaction's BEGIN */
@@ -44,11 +44,11 @@ static void keep(struct filtering *f, struct slice item)
 	f->kept++;
 }
 
-static void text(struct filtering *f, const struct record *rec, struct slice item)
+static void text(struct filtering *f, struct slice item)
 {
 	struct slice sql;
 
-	switch (f->rule->text(f->rule->ctx, rec->text, &f->own, &sql)) {
+	switch (f->rule->text(f->rule->ctx, &f->statement, &f->own, &sql)) {
 	case FILTER_WHOLE:
 		keep(f, item);
 		break;
@@ -110,7 +110,7 @@ static void one(struct filtering *f, const struct record *rec, struct slice item
 		record_put_end(f->out, slice_of("", 1)); /* RECORD_ANSWER_NONE */
 		return;
 	case RECORD_TEXT:
-		text(f, rec, item);
+		text(f, item);
 		return;
 	case RECORD_SEQUENCE:
 		name = rec->text;
@@ -160,11 +160,12 @@ static int run(struct filtering *f, struct slice payload, struct err *e)
 	if (!record_iter_init(&f->it, payload))
 		return err_set(e, ERR_CORRUPT, "cannot decode a log entry");
 	put_head(f);
-	while ((got = record_next(&f->it, &rec)) == 1)
+	while ((got = record_next(&f->it, &rec)) == 1 &&
+	       logged_statement_follow(&f->statement, &f->it, &rec))
 		one(f, &rec, record_item(&f->it, &rec));
 	if (got < 0)
 		return err_set(e, ERR_CORRUPT, "cannot decode a log entry");
-	return buf_ok(f->out) && buf_ok(&f->own)
+	return !got && buf_ok(f->out) && buf_ok(&f->own)
 		       ? 0
 		       : err_set(e, ERR_NOMEM, "no memory to filter an entry");
 }
@@ -187,6 +188,7 @@ int filter_by_rule(const struct filter_rule *rule, struct slice payload, struct 
 		       : !f->left_out ? FILTER_WHOLE
 				      : FILTER_PART;
 	buf_done(&f->own);
+	logged_statement_done(&f->statement);
 	free(f);
 	return rc;
 }
@@ -196,10 +198,10 @@ static bool has_table(void *tables, struct slice name)
 	return filter_has_table(tables, name);
 }
 
-static enum filter_outcome take_text(void *tables, struct slice sql, struct buf *own,
-				     struct slice *ret_sql)
+static enum filter_outcome take_text(void *tables, const struct logged_statement *s,
+				     struct buf *own, struct slice *ret_sql)
 {
-	return filter_text(tables, sql, own, ret_sql);
+	return filter_text(tables, s, own, ret_sql);
 }
 
 /* Omits the client id: only nodes that accept writes need it, to detect retries. */

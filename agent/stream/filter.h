@@ -11,6 +11,7 @@
  *     INDEX on one;
  *   - DROP INDEX as DROP INDEX IF EXISTS, since its text does not name the table;
  *   - INSERT, UPDATE and DELETE that each node carries out itself (SQL_DEFINE), on a listed table;
+ *   - the steps that rebuild a listed table, if the leader's table event names the copy;
  *   - PRAGMA (user_version, application_id), and statements that begin with an unknown word;
  *   - ALTER TABLE listed RENAME TO another, as DROP TABLE IF EXISTS, since later changes of that
  *     table would not be sent.
@@ -27,6 +28,7 @@
 #define DROVER_AGENT_STREAM_FILTER_H
 
 #include "agent/stream/wire.h"
+#include "common/proto/table_event.h"
 
 enum filter_outcome {
 	FILTER_WHOLE,	 /* the entry is sent unchanged */
@@ -39,7 +41,7 @@ enum filter_outcome {
 struct filter_rule {
 	bool (*table)(void *ctx, struct slice name);
 	/* Like filter_text: *ret_sql is the statement itself unless another one replaces it. */
-	enum filter_outcome (*text)(void *ctx, struct slice sql, struct buf *own,
+	enum filter_outcome (*text)(void *ctx, const struct logged_statement *s, struct buf *own,
 				    struct slice *ret_sql);
 	/* The id to send for a transaction's client; 0: neither id nor sequence number is sent. */
 	uint64_t (*client)(void *ctx, uint64_t client);
@@ -65,7 +67,8 @@ int filter_tables(const struct stream_names *tables, struct slice payload, struc
 
 /* Filters one SQL statement for filter_tables; public for its tests. FILTER_PART: *ret_sql is the
  * replacement, stored in *own. */
-enum filter_outcome filter_text(const struct stream_names *tables, struct slice sql,
-				struct buf *own, struct slice *ret_sql);
+enum filter_outcome filter_text(const struct stream_names *tables,
+				const struct logged_statement *statement, struct buf *own,
+				struct slice *ret_sql);
 
 #endif

@@ -16,6 +16,7 @@ struct change_walk {
 	change_take_line *take; /* for the current entry */
 	void *ctx;
 	struct record_iter iter;
+	struct logged_statement statement;
 	struct record_value *values; /* of the current record */
 	size_t values_max;
 	struct value *rows; /* the same: the whole rows before and after */
@@ -40,6 +41,7 @@ void change_walk_free(struct change_walk *p)
 {
 	if (!p)
 		return;
+	logged_statement_done(&p->statement);
 	free(p->left);
 	free(p->values);
 	free(p->rows);
@@ -167,6 +169,8 @@ static int print_record(struct change_walk *p, struct change_line *l, const stru
 	const char *op = op_of(r);
 	int rc = 0;
 
+	if (!logged_statement_follow(&p->statement, &p->iter, r))
+		return err_set(e, ERR_NOMEM, "no memory to read the log");
 	if (r->kind == RECORD_BEGIN) {
 		l->hlc_us = r->hlc_us;
 		l->client = r->client;
@@ -183,6 +187,7 @@ static int print_record(struct change_walk *p, struct change_line *l, const stru
 	l->op = op;
 	l->record = r->kind == RECORD_TEXT ? NULL : r;
 	l->sql = r->kind == RECORD_TEXT ? r->text : slice_of(NULL, 0);
+	l->statement = r->kind == RECORD_TEXT ? &p->statement : NULL;
 	l->table = name_of(r);
 	l->last = l->tx <= p->left_n && --p->left[l->tx - 1] == 0 && !goes_on(p);
 	l->final = --p->to_tell == 0;

@@ -12,7 +12,7 @@
 #define DROVER_COMMON_PROTO_CHANGE_H
 
 #include "common/err.h"
-#include "common/proto/record.h"
+#include "common/proto/table_event.h"
 
 enum log_entry_kind { LOG_ENTRY_NOOP = 1, LOG_ENTRY_DATA = 2, LOG_ENTRY_CONFIG = 3 };
 
@@ -47,7 +47,8 @@ struct change_line {
 	uint64_t namespace_id;
 	struct slice table;
 	const char *op;
-	struct slice sql; /* op "ddl" */
+	struct slice sql;			  /* op "ddl" */
+	const struct logged_statement *statement; /* the same; else NULL */
 	uint64_t client, sequence;
 	struct slice user;	     /* empty: not known */
 	const struct record *record; /* of a row, or of sqlite_sequence */

@@ -2,13 +2,15 @@
 
 #include "common/array.h"
 #include "common/json.h"
-#include "common/proto/logged_sql.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define JSON_BYTES_MAX (512u << 20)
 #define LINE_BYTES_MAX 8192 /* a larger change is reported without its values */
+#define RENAMES_MAX 1000
+#define DROPPED_MAX 10000 /* databases that were dropped earlier stay unnamed */
 
 /* The matching rows of one transaction, table and operation in the current entry. */
 struct row_count {
@@ -18,19 +20,40 @@ struct row_count {
 	uint64_t first; /* the number of its first change in the entry */
 };
 
+static const char *namespace_name(void *ctx, uint64_t id)
+{
+	struct change_finder *s = ctx;
+	const char *name = s->name(s->ctx, id);
+	char key[24];
+
+	if (!name) {
+		snprintf(key, sizeof key, "%" PRIu64, id);
+		name = json_string_value(json_object_get(s->dropped, key));
+	}
+	s->has_unnamed |= !name;
+	return name;
+}
+
 int change_finder_init(struct change_finder *s, const json_t *query, change_namespace *name,
 		       void *ctx, struct err *e)
 {
 	const struct change_scope scope = {
-		.group = json_field_count32(query, "group"), .name = name, .ctx = ctx};
+		.group = json_field_count32(query, "group"), .name = namespace_name, .ctx = s};
 
 	*s = (struct change_finder){.terms = change_match_terms(query),
 				    .limit = json_field_count32(query, "limit"),
+				    .name = name,
+				    .ctx = ctx,
 				    .fold = json_field_count(query, "fold")};
 	int rc = change_walk_new(&s->walk, &scope, e);
 	if (rc)
 		return rc;
 	s->changes = json_array();
+	s->candidates = json_array();
+	s->terms.renames = s->renames = json_array();
+	s->dropped = json_object();
+	json_array_extend(s->renames, json_object_get(query, "renames"));
+	json_object_update(s->dropped, json_object_get(query, "dropped"));
 	buf_init(&s->line, JSON_BYTES_MAX);
 	return 0;
 }
@@ -40,6 +63,9 @@ void change_finder_done(struct change_finder *s)
 	free(s->counts);
 	buf_done(&s->line);
 	json_decref(s->changes);
+	json_decref(s->candidates);
+	json_decref(s->renames);
+	json_decref(s->dropped);
 	change_walk_free(s->walk);
 }
 
@@ -63,12 +89,51 @@ static uint64_t lines_of(const struct change_finder *s, const struct row_count *
 	return s->fold && c->rows && (is_part || c->rows >= s->fold) ? 1 : c->rows;
 }
 
+static void note_names(struct change_finder *s, const struct change_line *l)
+{
+	struct slice dropped = change_dropped_namespace(l);
+	char key[24];
+
+	if (dropped.n && json_object_size(s->dropped) < DROPPED_MAX) {
+		snprintf(key, sizeof key, "%" PRId64, l->record->rowid);
+		json_object_set_new(s->dropped, key, json_text(dropped));
+	}
+	if (logged_statement_is(l->statement, TABLE_RENAMED))
+		json_array_append_new(s->candidates,
+				      json_pack("{s:I,s:s,s:o,s:o,s:I,s:I,s:I}", "namespace_id",
+						(json_int_t)l->namespace_id, "namespace",
+						l->namespace, "from",
+						json_text(l->statement->event.table), "to",
+						json_text(l->statement->event.change.new_name),
+						"seq", (json_int_t)l->entry->index, "tx",
+						(json_int_t)l->tx, "n", (json_int_t)l->n));
+}
+
+/* Keeps the entry's renames that concern a wanted table. Returns whether there are any. */
+static bool keep_renames(struct change_finder *s, const struct log_entry *entry)
+{
+	size_t known = json_array_size(s->renames);
+
+	for (size_t i = json_array_size(s->candidates); i-- > 0;) {
+		json_t *r = json_array_get(s->candidates, i);
+		const struct change_line l = {.entry = entry,
+					      .n = json_field_count(r, "n"),
+					      .namespace = json_field_text(r, "namespace"),
+					      .namespace_id = json_field_count(r, "namespace_id")};
+		if (change_match_names(&s->terms, &l, json_field_text(r, "from")) ||
+		    change_match_names(&s->terms, &l, json_field_text(r, "to")))
+			json_array_append(s->renames, r);
+	}
+	return json_array_size(s->renames) > known;
+}
+
 static int count_change(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct change_finder *s = ctx;
 
 	if (l->hlc_us && (!s->oldest_us || l->hlc_us < s->oldest_us))
 		s->oldest_us = l->hlc_us;
+	note_names(s, l);
 	if (!change_match(&s->terms, l))
 		return 0;
 	if (!l->record) {
@@ -88,18 +153,6 @@ static int count_change(void *ctx, const struct change_line *l, struct err *e)
 	c->rows++;
 	s->left += lines_of(s, c, l->parts);
 	return 0;
-}
-
-/* The statement as its client knows it, where the log has it in another form; else NULL. */
-static json_t *statement_of(const struct change_line *l)
-{
-	struct slice dropped = change_dropped_namespace(l);
-	struct logged_sql s;
-
-	if (dropped.n)
-		return json_sprintf("DROP DATABASE %.*s", (int)dropped.n, (const char *)dropped.p);
-	logged_sql_read(l->sql, &s);
-	return s.verb == VERB_TRUNCATE ? json_sprintf("TRUNCATE TABLE %s", s.table) : NULL;
 }
 
 static int take_change(void *ctx, const struct change_line *l, struct err *e)
@@ -124,23 +177,49 @@ static int take_change(void *ctx, const struct change_line *l, struct err *e)
 		json_object_set_new(change, "omitted", json_true());
 	}
 
-	json_object_set_new(change, "statement", statement_of(l));
+	s->found_bytes += s->line.len;
+	buf_clear(&s->line);
+	change_put_statement(&s->line, l);
+	if (s->line.len)
+		json_object_set_new(change, "statement", json_text(buf_slice(&s->line)));
+	if (change_dropped_namespace(l).n)
+		json_object_set_new(change, "dropped", json_text(change_dropped_namespace(l)));
+	if (logged_statement_is(l->statement, TABLE_EMPTIED) && l->statement->event.rows)
+		json_object_set_new(change, "rows",
+				    json_integer((json_int_t)l->statement->event.rows));
 	if (c)
 		json_object_set_new(change, "rows",
 				    json_integer(lines == 1 ? (json_int_t)c->rows : 1));
-	s->found_bytes += s->line.len;
 	if (json_array_insert_new(s->changes, s->place, change))
 		return err_set(e, ERR_NOMEM, "no memory for entry %" PRIu64, l->entry->index);
 
 	return 0;
 }
 
+static int count_entry(struct change_finder *s, const struct log_entry *entry, struct err *e)
+{
+	json_array_clear(s->candidates);
+	s->left = s->counts_n = s->counts_at = 0;
+	return change_walk_entry(s->walk, entry, count_change, s, e);
+}
+
 /* Counts the matches first, since only the last few of a million may be wanted. */
 int change_finder_add(struct change_finder *s, const struct log_entry *entry, struct err *e)
 {
+	int rc = count_entry(s, entry, e);
+
+	if (!rc && keep_renames(s, entry))
+		rc = count_entry(s, entry, e);
+	if (json_array_size(s->renames) > RENAMES_MAX)
+		return err_set(e, ERR_LIMIT,
+			       "a search follows at most %d renames; add since:", RENAMES_MAX);
 	s->place = json_array_size(s->changes);
-	s->counts_n = s->counts_at = 0;
-	int rc = change_walk_entry(s->walk, entry, count_change, s, e);
 	s->counts_at = 0;
 	return rc || !s->left ? rc : change_walk_entry(s->walk, entry, take_change, s, e);
+}
+
+void change_finder_explain(const struct change_finder *s, json_t *result)
+{
+	json_object_update_new(result, json_pack("{s:O,s:O,s:b}", "renames", s->renames, "dropped",
+						 s->dropped, "unnamed", s->has_unnamed));
 }

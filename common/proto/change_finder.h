@@ -9,7 +9,12 @@
  * sets. A transaction in several entries is then folded in each, whatever the number and the limit,
  * and the caller adds them up.
  *
- * A TRUNCATE, and the deletion of a database's row in group 0, have the client's "statement" too.
+ * A TRUNCATE, a rebuild, and the deletion of a database's row in group 0 have a "statement" too.
+ * The first has "rows" if they were counted, and the last the database's name in "dropped".
+ *
+ * Newer entries explain older ones. So the finder collects the "renames" of the wanted tables
+ * (change_match.h) and the names of "dropped" databases, {"7":"shop"}. The caller passes them on in
+ * the queries for older entries, and "dropped" also in those for other groups.
  *
  * Threads: one for each finder.
  */
@@ -24,7 +29,12 @@ struct change_finder {
 	json_t *changes; /* lines of the change feed; the caller may remove them between entries */
 	size_t found_bytes;
 	uint64_t oldest_us; /* of all changes, matching or not; 0: none */
+	json_t *renames, *dropped;
+	bool has_unnamed; /* it has met a dropped database whose name it does not know */
 	/* Private: */
+	change_namespace *name;
+	void *ctx;
+	json_t *candidates; /* all renames in the current entry */
 	uint64_t fold;
 	struct change_walk *walk;
 	struct row_count *counts; /* by transaction */
@@ -39,7 +49,10 @@ struct change_finder {
 int change_finder_init(struct change_finder *s, const json_t *query, change_namespace *name,
 		       void *ctx, struct err *e);
 void change_finder_done(struct change_finder *s);
-/* Appends the entry's matches to `changes`, the newest first, up to the limit. */
+/* Appends the entry's matches to `changes`, the newest first, up to the limit. ERR_LIMIT: the
+ * wanted tables were renamed too often. */
 int change_finder_add(struct change_finder *s, const struct log_entry *entry, struct err *e);
+/* Adds "renames", "dropped" and "unnamed" to a result. */
+void change_finder_explain(const struct change_finder *s, json_t *result);
 
 #endif

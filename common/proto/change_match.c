@@ -2,7 +2,6 @@
 
 #include "common/clock.h"
 #include "common/json.h"
-#include "common/proto/logged_sql.h"
 #include "common/proto/user_shard.h"
 
 #include <ctype.h>
@@ -107,20 +106,65 @@ static const char *unqualified(const char *term, const struct change_line *l)
 		       : term;
 }
 
-static bool table_matches(const char *wanted, const struct change_line *l,
-			  const struct logged_sql *c)
+typedef bool name_test(const char *term, const struct change_line *l, struct slice table);
+
+static bool is_table(const char *term, const struct change_line *l, struct slice table)
 {
-	if (!c)
-		return change_name_matches(l->table, wanted);
-	if (c->table[0] || !c->object[0])
-		return change_name_matches(slice_str(c->table), wanted) ||
-		       (c->verb == VERB_RENAME_TABLE &&
-			change_name_matches(slice_str(c->new_name), wanted));
-	for (const char *dot = c->object; (dot = strchr(dot, '.')); dot++) {
-		if (change_name_matches(slice_of(c->object, (size_t)(dot - c->object)), wanted))
+	return change_name_matches(table, term) || change_name_matches(table, unqualified(term, l));
+}
+
+static bool has_word(const char *word, const struct change_line *l, struct slice table)
+{
+	char text[SQL_NAMESPACE_MAX + LOGGED_NAME_BYTES];
+
+	snprintf(text, sizeof text, "%s.%.*s", l->namespace, (int)table.n,
+		 table.n ? (const char *)table.p : "");
+	return strcasestr(text, word);
+}
+
+/* Tests the table's name at this change, and then each name that it got afterwards. */
+static bool any_name(const struct change_terms *t, const struct change_line *l, struct slice table,
+		     name_test *test, const char *term)
+{
+	bool match = test(term, l, table);
+
+	for (size_t i = json_array_size(t->renames); !match && i-- > 0;) {
+		const json_t *r = json_array_get(t->renames, i);
+		uint64_t seq = json_field_count(r, "seq");
+		if (!slice_eq_nocase(table, slice_str(json_field_text(r, "from"))) ||
+		    json_field_count(r, "namespace_id") != l->namespace_id ||
+		    seq < l->entry->index ||
+		    (seq == l->entry->index && json_field_count(r, "n") < l->n))
+			continue;
+		table = slice_str(json_field_text(r, "to"));
+		match = test(term, l, table);
+	}
+	return match;
+}
+
+bool change_match_names(const struct change_terms *t, const struct change_line *l,
+			const char *table)
+{
+	for (size_t i = 0; !t->table[0] && i < json_array_size(t->words); i++) {
+		const char *word = json_string_value(json_array_get(t->words, i));
+		if (word && !has_word(word, l, slice_str("")) &&
+		    any_name(t, l, slice_str(table), has_word, word))
 			return true;
 	}
-	return !strchr(c->object, '.') && !strchr(wanted, '.');
+	return any_name(t, l, slice_str(table), is_table, t->table);
+}
+
+static bool table_matches(const struct change_terms *t, const struct change_line *l,
+			  const struct logged_sql *c)
+{
+	if (!c || c->table[0] || !c->object[0])
+		return any_name(t, l, c ? slice_str(c->table) : l->table, is_table, t->table);
+	for (const char *dot = c->object; (dot = strchr(dot, '.')); dot++) {
+		if (any_name(t, l, slice_of(c->object, (size_t)(dot - c->object)), is_table,
+			     t->table))
+			return true;
+	}
+	return !strchr(c->object, '.') && !strchr(unqualified(t->table, l), '.');
 }
 
 /* Ignores case, and the quotes around names. */
@@ -155,17 +199,44 @@ struct slice change_dropped_namespace(const struct change_line *l)
 		       : slice_str("");
 }
 
-static bool word_matches(const char *word, const struct change_line *l, const struct logged_sql *c)
+void change_put_statement(struct buf *b, const struct change_line *l)
+{
+	const struct logged_statement *s = l->statement;
+	struct slice dropped = change_dropped_namespace(l);
+	const char *separator = "";
+	struct column_change c;
+
+	if (dropped.n)
+		buf_printf(b, "DROP DATABASE %.*s", (int)dropped.n, (const char *)dropped.p);
+	if (logged_statement_is(s, TABLE_EMPTIED))
+		buf_printf(b, "TRUNCATE TABLE %s", s->sql.table);
+	if (!s || !s->rebuilds)
+		return;
+	buf_printf(b, "ALTER TABLE %s", s->sql.table);
+	for (struct rd r = s->event.change.columns; column_change_next(&r, &c); separator = ",") {
+		struct slice name = c.from.n ? c.from : c.to;
+		buf_printf(b, "%s %s COLUMN %.*s", separator,
+			   !c.from.n ? "ADD"
+			   : !c.to.n ? "DROP"
+				     : "CHANGE",
+			   (int)name.n, (const char *)name.p);
+	}
+}
+
+static bool word_matches(const struct change_terms *t, const char *word,
+			 const struct change_line *l, const struct logged_sql *c)
 {
 	/* The log has the SQLite translation of a statement, so also match MySQL's keywords. */
 	static const struct {
 		enum logged_verb verb;
 		const char *words;
-	} spellings[] = {{VERB_TRUNCATE, "TRUNCATE"},	  {VERB_TRUNCATE, "TRUNCATE TABLE"},
-			 {VERB_DROP_TABLE, "DROP TABLE"}, {VERB_DROP_VIEW, "DROP TABLE"},
-			 {VERB_REDEFINE, "ALTER TABLE"},  {VERB_RENAME_TABLE, "RENAME TABLE"}};
-	struct slice table = c ? slice_str(c->table) : l->table;
+	} spellings[] = {{VERB_TRUNCATE, "TRUNCATE"},
+			 {VERB_DROP_TABLE, "DROP TABLE"},
+			 {VERB_DROP_VIEW, "DROP TABLE"},
+			 {VERB_REDEFINE, "ALTER TABLE"},
+			 {VERB_RENAME_TABLE, "RENAME TABLE"}};
 	char text[SQL_NAMESPACE_MAX + LOGGED_NAME_BYTES];
+	struct buf statement;
 
 	for (size_t i = 0; c && i < sizeof spellings / sizeof spellings[0]; i++) {
 		snprintf(text, sizeof text, "%s %s", spellings[i].words, c->table);
@@ -173,12 +244,14 @@ static bool word_matches(const char *word, const struct change_line *l, const st
 			return true;
 	}
 	if (drops_namespace(l) &&
-	    (strcasestr("DROP DATABASE", word) || strcasestr("DROP NAMESPACE", word) ||
-	     has_phrase(change_dropped_namespace(l), word)))
+	    (strcasestr("DROP DATABASE", word) || strcasestr("DROP NAMESPACE", word)))
 		return true;
-	snprintf(text, sizeof text, "%s.%.*s", l->namespace, (int)table.n,
-		 table.n ? (const char *)table.p : "");
-	return strcasestr(text, word) || strcasestr(l->op, word) || has_phrase(l->sql, word);
+	buf_init(&statement, SIZE_MAX);
+	change_put_statement(&statement, l);
+	bool match = has_phrase(buf_slice(&statement), word) || has_phrase(l->sql, word);
+	buf_done(&statement);
+	return match || strcasestr(l->op, word) ||
+	       any_name(t, l, c ? slice_str(c->table) : l->table, has_word, word);
 }
 
 static bool time_matches(const struct change_terms *t, uint64_t time_us)
@@ -194,26 +267,24 @@ static bool time_matches(const struct change_terms *t, uint64_t time_us)
 
 bool change_match(const struct change_terms *t, const struct change_line *l)
 {
-	struct logged_sql statement, *c = NULL;
+	const struct logged_statement *s = l->statement;
+	const struct logged_sql *c = s ? &s->sql : NULL;
 
 	/* Skip AUTOINCREMENT counters unless requested: they would be every second result. */
 	if (!l->namespace ||
 	    (t->op[0] ? strcasecmp(t->op, l->op) != 0 : strcmp(l->op, "sequence") == 0) ||
 	    (t->user[0] && !change_name_matches(l->user, t->user)))
 		return false;
-	if (l->sql.n) {
-		logged_sql_read(l->sql, &statement);
-		c = &statement;
-	}
-	if (c && t->rows && c->verb != VERB_DROP_TABLE && c->verb != VERB_DROP_VIEW &&
-	    c->verb != VERB_TRUNCATE)
+	if (s && s->rebuilds && c->verb != VERB_CREATE_TABLE)
 		return false;
-	if (t->table[0] && !table_matches(t->table, l, c) &&
-	    !table_matches(unqualified(t->table, l), l, c))
+	if (s && t->rows && c->verb != VERB_DROP_VIEW && !logged_statement_is(s, TABLE_DROPPED) &&
+	    !logged_statement_is(s, TABLE_EMPTIED))
+		return false;
+	if (t->table[0] && !table_matches(t, l, c))
 		return false;
 	for (size_t i = 0; i < json_array_size(t->words); i++) {
 		const char *word = json_string_value(json_array_get(t->words, i));
-		if (!word || !word_matches(word, l, c))
+		if (!word || !word_matches(t, word, l, c))
 			return false;
 	}
 	return (!t->key[0] || key_matches(t->key, l)) && time_matches(t, l->hlc_us);

@@ -24,19 +24,24 @@ static bool ends(struct slice sql, size_t at)
 	return token_peek(sql, at).kind == TOKEN_END;
 }
 
-/* … WHERE type = 'table' AND name = 'NAME', or the same for an index. */
+/* … WHERE type = 'table' AND name = 'NAME', or
+ * … WHERE tbl_name = 'TABLE' AND type = 'index' AND name = 'NAME'. */
 static void read_replacement(struct slice sql, size_t at, struct logged_sql *s)
 {
-	struct token type = {0}, name = {0};
+	token_seek(sql, &at, "WHERE");
+	if (token_take(sql, &at, "tbl_name ="))
+		copy_name(token_next(sql, &at), s->table);
+	s->verb = s->table[0] ? VERB_RENAME_INDEX : VERB_REDEFINE;
+	if (token_seek(sql, &at, "name ="))
+		copy_name(token_next(sql, &at), s->table[0] ? s->object : s->table);
+}
 
-	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;) {
-		if (t.kind == TOKEN_STRING) {
-			type = name;
-			name = t;
-		}
-	}
-	s->verb = slice_eq(type.text, slice_str("'table'")) ? VERB_REDEFINE : VERB_RENAME_INDEX;
-	copy_name(name, s->verb == VERB_REDEFINE ? s->table : s->object);
+/* In a write to sqlite_sequence or sqlite_stat1, the first string is the name of a table. */
+static void read_first_string(struct slice sql, size_t at, struct logged_sql *s)
+{
+	for (struct token t; !s->object[0] && (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (t.kind == TOKEN_STRING)
+			copy_name(t, s->object);
 }
 
 static void read_alter(struct slice sql, size_t at, struct logged_sql *s)
@@ -105,6 +110,8 @@ static void read_names(struct slice sql, size_t at, struct logged_sql *s)
 		take_name(sql, &at, s->table);
 		if (s->verb == VERB_DELETE && ends(sql, at))
 			s->verb = VERB_TRUNCATE;
+		if (logged_sql_writes_catalog(s))
+			read_first_string(sql, at, s);
 	}
 }
 

@@ -48,8 +48,9 @@ enum logged_verb {
 /* A name that the statement lacks is empty, and one that is too long is cut. */
 struct logged_sql {
 	enum logged_verb verb;
-	char table[LOGGED_NAME_BYTES];	/* or view; DROP INDEX and DROP TRIGGER do not name it */
-	char object[LOGGED_NAME_BYTES]; /* a column, index or trigger */
+	char table[LOGGED_NAME_BYTES]; /* or view; DROP INDEX and DROP TRIGGER do not name it */
+	/* A column, index or trigger; or the table whose counter or statistics it writes. */
+	char object[LOGGED_NAME_BYTES];
 	char new_name[LOGGED_NAME_BYTES];
 };
 
@@ -64,6 +65,12 @@ static inline bool logged_sql_alters(const struct logged_sql *s)
 static inline bool logged_sql_writes(const struct logged_sql *s)
 {
 	return s->verb >= VERB_INSERT && s->verb <= VERB_TRUNCATE;
+}
+
+/* Whether it writes one of SQLite's own tables, which have rows for the tables of clients. */
+static inline bool logged_sql_writes_catalog(const struct logged_sql *s)
+{
+	return logged_sql_writes(s) && slice_begins_nocase(slice_str(s->table), "sqlite_");
 }
 
 static inline bool logged_sql_writes_counters(const struct logged_sql *s)

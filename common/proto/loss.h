@@ -12,7 +12,7 @@
 #define DROVER_COMMON_PROTO_LOSS_H
 
 #include "common/json.h"
-#include "common/proto/record.h"
+#include "common/proto/table_event.h"
 
 /* After the last two, the table has no rows. */
 enum loss { LOSS_NONE, LOSS_UPDATED, LOSS_DELETED, LOSS_ALTERED, LOSS_TRUNCATED, LOSS_DROPPED };
@@ -21,6 +21,8 @@ struct loss_change {
 	uint64_t tx;	       /* in its entry */
 	enum record_kind kind; /* all but INSERT, UPDATE, DELETE and TEXT are ignored */
 	struct slice text;     /* the table of a row, or the statement */
+	/* NULL for a change feed, which has no table events. */
+	const struct logged_statement *statement;
 };
 
 /* Call it in log order. */

@@ -24,7 +24,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (stream_get_batch(&batch, body, NULL) == 0 && stream_items(&items, &batch, NULL) == 0)
 		stream_items_done(&items);
 	buf_init(&out, 1u << 20);
-	filter_text(&tables, body, &out, &sql);
+	struct logged_statement statement = {0};
+	logged_statement_follow(&statement, NULL,
+				&(struct record){.kind = RECORD_TEXT, .text = body});
+	filter_text(&tables, &statement, &out, &sql);
+	logged_statement_done(&statement);
 	filter_tables(&tables, body, &out, &outcome, NULL);
 	buf_done(&out);
 	return 0;

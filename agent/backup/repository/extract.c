@@ -30,6 +30,7 @@ struct extraction {
 	uint64_t until_us;
 	struct cut cut; /* with a position */
 	json_t *losses;
+	struct logged_statement statement;
 	bool doubtful;
 	struct err damage;
 	struct namespace_list *namespace_list;
@@ -108,10 +109,11 @@ static size_t included_bytes(struct extraction *x, const struct log_entry *entry
 	while (record_next(&it, &r) == 1) {
 		if (r.kind == RECORD_END)
 			n = entry->payload.n - rd_left(&it.rd);
+		logged_statement_follow(&x->statement, &it, &r);
 		if (named && (r.table || r.kind == RECORD_TEXT))
-			loss_note(x->losses,
-				  &(struct loss_change){p.tx, r.kind,
-							r.table ? r.table->name : r.text});
+			loss_note(x->losses, &(struct loss_change){p.tx, r.kind,
+								   r.table ? r.table->name : r.text,
+								   &x->statement});
 		if (r.kind != RECORD_BEGIN)
 			continue;
 		p.tx++;
@@ -399,6 +401,7 @@ int extract_run(struct repository *r, const struct inventory *v, const struct ex
 	namespace_list_free(x->namespace_list);
 	json_decref(x->namespaces);
 	json_decref(x->losses);
+	logged_statement_done(&x->statement);
 	free(x);
 	return rc;
 }

@@ -6,13 +6,16 @@
 
 #define SPARE_MATCHES 1000 /* beyond the limit, for the parts of large transactions */
 
-/* A repository is read forwards, so newer matches displace older ones. */
+/* A repository is read forwards, so newer matches displace older ones. So does a rename of a wanted
+ * table, because the older entries must be searched again for its former name. */
 struct stored_search_scan {
 	struct change_finder finder;
 	const json_t *namespaces;
 	json_t *entries; /* the matches of each entry that has any, the oldest entry first */
 	size_t matches_n;
 	uint64_t displaced; /* the last entry whose matches were dropped; 0: none */
+	json_t *renames;    /* of the query and the entry after `displaced`; NULL: that has none */
+	size_t given_n;	    /* how many of them are the query's */
 };
 
 static const char *namespace_name(void *ctx, uint64_t id)
@@ -32,6 +35,15 @@ static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 	struct stored_search_scan *s = ctx;
 	int rc = change_finder_add(&s->finder, entry, e);
 
+	if (json_array_size(s->finder.renames) > s->given_n) {
+		json_decref(s->renames);
+		s->renames = json_copy(s->finder.renames);
+		while (json_array_remove(s->finder.renames, s->given_n) == 0)
+			;
+		json_array_clear(s->entries);
+		s->matches_n = 0;
+		s->displaced = entry->index - 1;
+	}
 	if (rc || !json_array_size(s->finder.changes))
 		return rc;
 	s->matches_n += json_array_size(s->finder.changes);
@@ -45,6 +57,8 @@ static int take_entry(void *ctx, const struct log_entry *entry, struct err *e)
 		s->matches_n -= json_array_size(oldest);
 		s->displaced = json_field_count(json_array_get(oldest, 0), "seq");
 		json_array_remove(s->entries, 0);
+		json_decref(s->renames);
+		s->renames = NULL;
 	}
 }
 
@@ -75,11 +89,15 @@ static json_t *make_result(const struct stored_search_scan *s, const struct log_
 	if (s->finder.oldest_us)
 		clock_format_us(s->finder.oldest_us, oldest);
 	const json_t *last = json_array_get(changes, s->matches_n - 1);
-	return json_pack("{s:o,s:I,s:s,s:I,s:b,s:b,s:b}", "changes", changes, "searched",
-			 (json_int_t)(span->last + 1 - first), "oldest",
-			 s->displaced ? json_field_text(last, "time") : oldest, "before",
-			 (json_int_t)first, "complete", !s->displaced, "restricted", false,
-			 "reaches_since", reaches_since);
+	json_t *result = json_pack("{s:o,s:I,s:s,s:I,s:b,s:b,s:b}", "changes", changes, "searched",
+				   (json_int_t)(span->last + 1 - first), "oldest",
+				   s->displaced ? json_field_text(last, "time") : oldest, "before",
+				   (json_int_t)first, "complete", !s->displaced, "restricted",
+				   false, "reaches_since", reaches_since);
+	change_finder_explain(&s->finder, result);
+	if (s->renames)
+		json_object_set(result, "renames", s->renames);
+	return result;
 }
 
 int stored_search(struct repository *r, const struct inventory *v, const json_t *query,
@@ -105,10 +123,12 @@ int stored_search(struct repository *r, const struct inventory *v, const json_t 
 		span.first = before.index < last ? before.index : last;
 	s.finder.limit++; /* so that the caller sees if an entry has more */
 	s.entries = json_array();
+	s.given_n = json_array_size(s.finder.renames);
 	rc = stored_log_read(r, &span, take_entry, &s, e);
 	if (!rc)
 		*ret_result = make_result(&s, &span, base->time_us <= since_us);
 	json_decref(s.entries);
+	json_decref(s.renames);
 	change_finder_done(&s.finder);
 	return rc;
 }

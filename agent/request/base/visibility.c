@@ -67,13 +67,13 @@ static bool hides_table(void *ctx, struct slice name)
 	return !sees_table(ctx, name);
 }
 
-static enum filter_outcome sees_text(void *ctx, struct slice sql, struct buf *own,
+static enum filter_outcome sees_text(void *ctx, const struct logged_statement *s, struct buf *own,
 				     struct slice *ret_sql)
 {
 	const struct visibility_check *l = ctx;
+	struct slice sql = *ret_sql = s->text;
 
 	(void)own;
-	*ret_sql = sql;
 	return !l->whole || private_named(sql, hides_table, ctx) || temporary_is_defined(sql) ||
 			       private_temporary(sql, NULL)
 		       ? FILTER_NOTHING

@@ -73,6 +73,7 @@ static int search_entries(struct change_search *s, json_t **ret_result, struct e
 				(json_int_t)(end - s->before), "oldest", oldest, "before",
 				(json_int_t)s->before, "complete", complete, "restricted",
 				!visibility_all(s->who->role));
+	change_finder_explain(f, *ret_result);
 	return 0;
 }
 

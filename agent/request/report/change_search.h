@@ -7,6 +7,7 @@
  * with lines of the change feed, the newest first. A search stops after a second or a few megabytes
  * of results; the caller continues it with the result's `before`. "restricted" says that the user
  * may not see everything. Agents of 0.3.0 lack that field, and ignore "user", "fold" and "rows".
+ * The fields of change_finder_explain() come from release 0.5.0 on.
  *
  * Threads: a worker of the pool.
  */

@@ -158,8 +158,8 @@ static void note_row(struct change *c, const struct record *rec)
 	}
 }
 
-/* This misses definitions that change when another table or an index is renamed; online_take()
- * detects those. */
+/* This misses definitions that change when another table is renamed; online_take() detects
+ * those. */
 static bool invalidates(const struct change *c, struct slice text)
 {
 	struct logged_sql s;

@@ -11,6 +11,7 @@
 #include "agent/store/schema/text.h"
 #include "common/mysql/condition.h"
 #include "common/mysql/zone_notes.h"
+#include "common/proto/logged_sql.h"
 #include "common/sql_token.h"
 
 #include <string.h>
@@ -105,6 +106,7 @@ static int run_with_zones(struct run *run, struct statement *st, struct err *e)
 
 static int run_rows(struct run *run, struct statement *st, struct err *e)
 {
+	struct logged_sql s;
 	int code = repeatable_check(run, st, e);
 
 	if (!code)
@@ -117,6 +119,9 @@ static int run_rows(struct run *run, struct statement *st, struct err *e)
 		code = run->ns->applier.before_text(run->ns, slice_str(sqlite3_sql(st->stmt)), e);
 	if (!code)
 		code = run_with_zones(run, st, e);
+	logged_sql_read(slice_str(sqlite3_sql(st->stmt)), &s);
+	if (s.verb == VERB_TRUNCATE)
+		run->truncated_rows = (uint64_t)sqlite3_changes64(run->c->db);
 	sequences_forget(&run->ns->sequences);
 	numbering_forget(run->ns);
 	return code ? code : capture_check(&run->ns->capture, e);

@@ -33,15 +33,16 @@ struct run {
 	struct sql_descriptor descriptor; /* of the current statement */
 	struct rd params;		  /* likewise */
 	uint64_t rows_max;
-	bool writes;	      /* a reader met a statement that writes; nothing was done */
-	bool began;	      /* the savepoint is open */
-	bool modifies;	      /* … for a change of its own, and not only for a probe */
-	bool block, implicit; /* between BEGIN and COMMIT; opened by a SAVEPOINT */
-	uint32_t statements;  /* so far */
-	bool schema_changed;  /* this request has changed the schema */
-	bool defines;	      /* it changes definitions, or commits such a change */
-	bool clear_cache;     /* the schema has changed since the last statement */
-	bool raised_counters; /* transaction/ranges.h */
+	bool writes;		 /* a reader met a statement that writes; nothing was done */
+	bool began;		 /* the savepoint is open */
+	bool modifies;		 /* … for a change of its own, and not only for a probe */
+	bool block, implicit;	 /* between BEGIN and COMMIT; opened by a SAVEPOINT */
+	uint32_t statements;	 /* so far */
+	uint64_t truncated_rows; /* 0 for a large table, which is emptied without being read */
+	bool schema_changed;	 /* this request has changed the schema */
+	bool defines;		 /* it changes definitions, or commits such a change */
+	bool clear_cache;	 /* the schema has changed since the last statement */
+	bool raised_counters;	 /* transaction/ranges.h */
 	/* An online change reads rows in a way that its script does not show. */
 	bool reads_rows;
 	bool deferred;	   /* PRAGMA defer_foreign_keys */

@@ -6,7 +6,8 @@
 #include "common/proto/table_event.h"
 
 /* Only the first part of a large write may have statements. */
-static void add_statements(const struct run *run, struct table_events_maker *m)
+static void make_events(const struct run *run, struct table_events_maker *m,
+			struct slice description)
 {
 	const struct capture *k = &run->ns->capture;
 	bool in_parts = large_write_count(k->large) > 0;
@@ -15,6 +16,8 @@ static void add_statements(const struct run *run, struct table_events_maker *m)
 	struct record_iter it;
 	struct record r;
 
+	buf_clear(m->out);
+	table_events_add_description(m, description);
 	if (!record_iter_init(&it, payload))
 		return;
 	while (record_next(&it, &r) == 1)
@@ -26,19 +29,23 @@ int table_events_log(struct run *run, struct buf *events, struct err *e)
 {
 	struct namespace *ns = run->ns;
 	bool defines = run->r->sql->flags & SQL_DEFINE;
-	struct table_events_maker m = {.out = events, .hlc_us = ns->hlc_us};
+	struct table_events_maker m = {
+		.out = events, .hlc_us = ns->hlc_us, .truncated_rows = run->truncated_rows};
+	struct slice description = {0};
 
 	if ((!defines && !run->defines) || run->merges)
 		return 0;
 	if (defines) {
 		const struct sql_descriptor first = sql_first_statement(run->r->sql).descriptor;
 		m.planned = first.kind != SQL_KIND_UNKNOWN;
-		table_events_add_description(&m, first.access);
+		description = first.access;
 	}
 	int code = capture_check(&ns->capture, e);
 	if (code)
 		return code;
-	add_statements(run, &m);
+	make_events(run, &m, description);
+	if (m.copy[0]) /* now the first event can name it */
+		make_events(run, &m, description);
 	if (!buf_ok(events))
 		return err_set(e, ERR_NOMEM, "no memory for a schema change");
 	/* Without the record, readers would make other events from the statements. */

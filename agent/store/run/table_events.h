@@ -8,7 +8,7 @@
 
 #include "agent/store/run/run.h"
 
-/* Call it after the transaction's last statement. Appends the encoded events to *events. */
+/* Call it after the transaction's last statement. Fills *events with the encoded events. */
 int table_events_log(struct run *run, struct buf *events, struct err *e);
 
 #endif

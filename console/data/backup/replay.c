@@ -257,7 +257,8 @@ static void note_loss(const struct replay *r, const struct feed_line *l)
 	if (r->losses)
 		loss_note(r->losses,
 			  &(struct loss_change){l->tx, kinds[l->op],
-						l->op == FEED_DDL ? l->sql : slice_str(l->table)});
+						l->op == FEED_DDL ? l->sql : slice_str(l->table),
+						NULL});
 }
 
 static int take_change(struct replay *r, const struct feed_line *l, struct err *e)

@@ -147,6 +147,12 @@ static void put_completeness(struct buf *b, const json_t *parts, bool more)
 		buf_put_text(b, "; a higher limit: shows more");
 	if (any_has(parts, "outdated"))
 		buf_put_text(b, "; agents of 0.3.0 find schema changes only with op:ddl");
+	if (any_has(parts, "ignores_renames"))
+		buf_put_text(b, "; agents before 0.5.0 miss the former names of tables and the "
+				"names of dropped databases");
+	if (any_has(parts, "unnamed"))
+		buf_put_text(b, "; a dropped database's name is unknown, so only table:TABLE finds "
+				"its tables");
 	if (any_has(parts, "stale"))
 		buf_put_text(b, "; without a leader, the newest may be missing");
 	for (size_t i = 0; i < json_array_size(parts); i++) {

@@ -1,5 +1,6 @@
 /* drover search */
 #include "common/json.h"
+#include "common/proto/user_shard.h"
 #include "console/data/repository/access.h"
 #include "console/watch/observe/search.h"
 
@@ -24,9 +25,19 @@ static void print_hints(const json_t *matches)
 {
 	bool has_position = false;
 
-	for (size_t i = 0; i < json_array_size(matches); i++)
-		has_position |= json_field_text(json_array_get(matches, i), "position")[0] != 0;
 	fflush(stdout);
+	for (size_t i = 0; i < json_array_size(matches); i++) {
+		const json_t *match = json_array_get(matches, i);
+		const char *dropped = json_field_text(match, "dropped");
+		has_position |= json_field_text(match, "position")[0] != 0;
+		/* The DROP is in group 0, but a position would have to be in the database's group.
+		 */
+		if (dropped[0] && !user_shard_number(dropped))
+			fprintf(stderr,
+				"To bring %s back from the continuous backup: drover restore "
+				"--only %s --before %s\n",
+				dropped, dropped, json_field_text(match, "time"));
+	}
 	if (json_array_size(matches) >= SEARCH_LIMIT)
 		fputs("Add rows:100 to see only transactions that changed at least 100 rows.\n",
 		      stderr);
@@ -79,7 +90,7 @@ const struct command command_search = {
 		"The agents search everything they keep, from the newest back; the last line says "
 		"how far they looked. All terms must match. For logs: words, level:warn (and "
 		"above), node:n2. For wal: parts of a table's name or of a schema change, "
-		"table:shop.orders, key:7 or "
+		"table:shop.orders (also under its former names), key:7 or "
 		"key:COLUMN=VALUE, op:delete, user:ann, rows:1000 (transactions that changed at "
 		"least so many rows). For both: since:10m, until:2026-01-31T23:59 (UTC), "
 		"limit:10 (default 500). If since: is older than the nodes' WAL, an admin's search "

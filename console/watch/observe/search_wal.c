@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define STATUS_MS 1000
+#define RENAMES_SHOWN 5 /* of each group */
 
 const struct field search_wal_fields[] = {
 	{"time", "TIME", FIELD_TIME, 0},
@@ -66,7 +67,7 @@ json_t *search_wal_row(const json_t *change)
 	else
 		values = json_incref(values ? values
 					    : json_object_get(change, table[0] ? "after" : "sql"));
-	return json_pack("{s:O?,s:O?,s:O?,s:o,s:O?,s:O?,s:o?,s:o,s:O?,s:O?}", "time",
+	return json_pack("{s:O?,s:O?,s:O?,s:o,s:O?,s:O?,s:o?,s:o,s:O?,s:O?,s:O*}", "time",
 			 json_object_get(change, "time"), "group", json_object_get(change, "group"),
 			 "index", json_object_get(change, "seq"), "table",
 			 json_sprintf("%s%s%s", json_field_text(change, "namespace"),
@@ -77,7 +78,8 @@ json_t *search_wal_row(const json_t *change)
 				 ? json_string("(too large; see 'drover wal')")
 				 : values,
 			 "position", position_json(change), "user", json_object_get(change, "user"),
-			 "rows", json_object_get(change, "rows"));
+			 "rows", json_object_get(change, "rows"), "dropped",
+			 json_object_get(change, "dropped"));
 }
 
 /* Prefers a node that is up to date, then the longest log. A replica may have filters. */
@@ -165,6 +167,9 @@ static int ask_backup(struct cli *cli, json_t *query, json_t **ret_found, struct
 
 static void note_progress(json_t *part, json_t *query, const json_t *found)
 {
+	const char *table = json_field_text(query, "table");
+	bool has_words = json_array_size(json_object_get(query, "words"));
+
 	json_object_set(part, "restricted", json_object_get(found, "restricted"));
 	json_object_set_new(
 		part, "searched",
@@ -173,6 +178,13 @@ static void note_progress(json_t *part, json_t *query, const json_t *found)
 	if (json_field_text(found, "oldest")[0])
 		json_object_set(part, "oldest", json_object_get(found, "oldest"));
 	json_object_set(query, "before", json_object_get(found, "before"));
+	json_object_set(query, "dropped", json_object_get(found, "dropped"));
+	json_object_set(query, "renames", json_object_get(found, "renames"));
+	json_object_set(part, "renames", json_object_get(found, "renames"));
+	if ((has_words || table[0]) && !json_object_get(found, "renames"))
+		json_object_set_new(part, "ignores_renames", json_true());
+	if (json_field_flag(found, "unnamed") && (has_words || strchr(table, '.')))
+		json_object_set_new(part, "unnamed", json_true());
 	json_object_del(part, "discarded");
 	if (json_field_flag(found, "complete") && json_field_count(found, "before") > 1 &&
 	    !json_field_flag(found, "reaches_since"))
@@ -237,18 +249,48 @@ static int search_group(struct cli *cli, const struct cluster_node *node, json_t
 	return rc;
 }
 
+static void add_note(json_t *result, json_t *take_note)
+{
+	json_object_set_new(result, "summary",
+			    json_sprintf("%s\n%s", json_field_text(result, "summary"),
+					 json_string_value(take_note)));
+	json_decref(take_note);
+}
+
+/* A table's changes after it has lost the wanted name are not searched, so say where they are. */
+static void note_renames(json_t *result, const json_t *renames)
+{
+	size_t n = json_array_size(renames);
+
+	for (size_t i = 0; i < n && i < RENAMES_SHOWN; i++) {
+		const json_t *r = json_array_get(renames, i);
+		const struct tx_position p = {json_field_count(r, "seq"),
+					      json_field_count(r, "tx")};
+		add_note(result,
+			 json_sprintf("%s.%s was renamed at %s; table:%s finds its changes before "
+				      "and after that.",
+				      json_field_text(r, "namespace"), json_field_text(r, "from"),
+				      tx_position_text(p).text, json_field_text(r, "to")));
+	}
+	if (n > RENAMES_SHOWN)
+		add_note(result, json_sprintf("-o json lists all %zu renames.", n));
+}
+
 int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct err *e)
 {
 	struct cluster_view *view = cluster_look(cli, STATUS_MS, e);
 
 	if (!view)
 		return e->code;
-	json_t *parts = json_array();
+	json_t *parts = json_array(), *own = NULL;
 	for (unsigned group = 0; group <= cli->conf->shards; group++) {
 		const struct cluster_node *node = best_node(view, group);
 		struct err why = {.text = "no node responds"};
 		char name[32];
-		json_t *own = json_deep_copy(query);
+		json_t *previous = own;
+		own = json_deep_copy(query);
+		json_object_set(own, "dropped", json_object_get(previous, "dropped"));
+		json_decref(previous);
 		json_t *part =
 			json_pack("{s:s,s:[],s:b}", "name", group_label(group, name, sizeof name),
 				  "matches", "complete", false);
@@ -260,23 +302,23 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 					    json_boolean(node_group(node, group)->first > 1));
 		json_object_set_new(part, "stale", json_boolean(!cluster_leader(view, group)));
 		json_array_append_new(parts, part);
-		json_decref(own);
 	}
 
+	json_decref(own);
 	cluster_view_free(view);
 	*ret_result = search_result(parts, json_field_count(query, "limit"), "entries");
+	for (size_t i = 0; i < json_array_size(parts); i++)
+		note_renames(*ret_result, json_object_get(json_array_get(parts, i), "renames"));
 	const char *key = json_field_text(query, "key");
-	const char *hint = NULL;
 	if (key[0] && !strchr(key, '=') &&
 	    !json_array_size(json_object_get(*ret_result, "matches")))
-		hint = "The log may have a row number in place of the primary key; try "
-		       "key:COLUMN=VALUE.";
+		add_note(*ret_result,
+			 json_string(
+				 "The log may have a row number in place of the primary key; try "
+				 "key:COLUMN=VALUE."));
 	else if (key[strspn(key, "-0123456789")])
-		hint = "An update or delete may name its row only by the number under KEY; search "
-		       "for that to see all changes of the row.";
-	if (hint)
-		json_object_set_new(
-			*ret_result, "summary",
-			json_sprintf("%s\n%s", json_field_text(*ret_result, "summary"), hint));
+		add_note(*ret_result, json_string("An update or delete may name its row only by "
+						  "the number under KEY; search "
+						  "for that to see all changes of the row."));
 	return 0;
 }

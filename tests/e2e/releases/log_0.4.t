@@ -27,6 +27,8 @@ must_on_cluster 'RENAME TABLE t TO v; ALTER TABLE u MODIFY n DECIMAL(30, 2)' app
 run_is 0 "a new console follows a table through an old node's log" d undo "$in_t" -d app --dry-run
 run_is 8 'but not through a change that only the statements show' d undo "$in_u" -d app --yes
 like "$err" 'table u was dropped or rebuilt since' 'and says so'
+run d search wal table:v op:update
+like "$out" 'agents before 0.5.0 miss the former names' 'a search says what an old node misses'
 must backup "$WORK/old.db" -d app
 
 must stop all --yes
@@ -35,6 +37,8 @@ wait_for 60 log_has 1 'feature level [5-9] now'
 must_on_cluster 'ALTER TABLE v CHANGE n m BIGINT UNSIGNED' app
 run_is 0 'after the upgrade, an undo follows the changes of both levels' d undo "$in_t" -d app --yes
 is "$(on_cluster 'SELECT m FROM v' app)" 1 'and restores the value'
+run d search wal table:v op:update
+like "$out" "$in_t .* app.t " 'a search follows a rename of level 4'
 must_on_cluster 'DELETE FROM u; ALTER TABLE u RENAME COLUMN n TO renamed' app
 run_is 0 'a backup from before the upgrade is restored' d restore "$WORK/old.db" --into app --table u --yes
 is "$(on_cluster 'SELECT renamed FROM u' app)" 0.00 'into a column that was renamed after it'

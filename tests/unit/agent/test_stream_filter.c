@@ -13,13 +13,17 @@ static const struct stream_names listed = {.n = 2, .name = {"t", "Big Table"}};
 
 static enum filter_outcome told(const char *sql, char *ret_sql)
 {
+	struct logged_statement s = {0};
 	struct slice passes;
 	struct buf own;
 
 	buf_init(&own, 4096);
-	enum filter_outcome outcome = filter_text(&listed, slice_str(sql), &own, &passes);
+	logged_statement_follow(&s, NULL,
+				&(struct record){.kind = RECORD_TEXT, .text = slice_str(sql)});
+	enum filter_outcome outcome = filter_text(&listed, &s, &own, &passes);
 	snprintf(ret_sql, 256, "%.*s", (int)passes.n, (const char *)passes.p);
 	buf_done(&own);
+	logged_statement_done(&s);
 	return outcome;
 }
 
@@ -69,8 +73,19 @@ static void statements_pass_by_the_table_they_are_about(void **state)
 		{"UPDATE t SET a=1", FILTER_WHOLE, NULL},
 		{"DELETE FROM \"u\"", FILTER_NOTHING, NULL},
 		{"UPDATE sqlite_sequence SET seq=5 WHERE name='t'", FILTER_WHOLE, NULL},
-		{"UPDATE sqlite_schema SET sql='t' WHERE name='u'", FILTER_WHOLE, NULL},
-		{"UPDATE sqlite_schema SET sql='x' WHERE name='u'", FILTER_NOTHING, NULL},
+		{"INSERT INTO sqlite_sequence SELECT 'u', max(`t`) FROM `u`", FILTER_NOTHING, NULL},
+		{"INSERT INTO sqlite_stat1 VALUES('u','t','1')", FILTER_NOTHING, NULL},
+		{"INSERT INTO sqlite_stat1 VALUES('t','u','1')", FILTER_WHOLE, NULL},
+		{"UPDATE sqlite_schema SET sql='u' WHERE type='table' AND name='t'", FILTER_WHOLE,
+		 NULL},
+		{"UPDATE sqlite_schema SET sql='t' WHERE type='table' AND name='u'", FILTER_NOTHING,
+		 NULL},
+		{"UPDATE sqlite_schema SET sql='', name='j' WHERE tbl_name='t' AND type='index' "
+		 "AND name='i'",
+		 FILTER_WHOLE, NULL},
+		{"UPDATE sqlite_schema SET sql='', name='t' WHERE tbl_name='u' AND type='index' "
+		 "AND name='i'",
+		 FILTER_NOTHING, NULL},
 		{"SOMETHING new", FILTER_WHOLE, NULL},
 		/* Cut off anywhere: no read past the end. */
 		{"CREATE", FILTER_WHOLE, NULL},
