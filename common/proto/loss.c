@@ -42,8 +42,7 @@ static void note_statement(json_t *losses, const struct loss_change *c,
 	note_loss(losses, c, table, of_kind[s->event.kind]);
 	if (s->event.kind == TABLE_REWRITTEN)
 		note_refill(losses, table, LOSS_ALTERED);
-	/* Without the leader's event, a rebuild is a copy that takes the name of a dropped table.
-	 */
+	/* In older logs and in feeds, a rebuild ends by giving a copy the dropped table's name. */
 	if (s->event.kind == TABLE_RENAMED && note_refill(losses, s->sql.new_name, LOSS_ALTERED))
 		json_object_del(losses, table);
 }

@@ -33,16 +33,15 @@ struct run {
 	struct sql_descriptor descriptor; /* of the current statement */
 	struct rd params;		  /* likewise */
 	uint64_t rows_max;
-	bool writes;		 /* a reader met a statement that writes; nothing was done */
-	bool began;		 /* the savepoint is open */
-	bool modifies;		 /* … for a change of its own, and not only for a probe */
-	bool block, implicit;	 /* between BEGIN and COMMIT; opened by a SAVEPOINT */
-	uint32_t statements;	 /* so far */
-	uint64_t truncated_rows; /* 0 for a large table, which is emptied without being read */
-	bool schema_changed;	 /* this request has changed the schema */
-	bool defines;		 /* it changes definitions, or commits such a change */
-	bool clear_cache;	 /* the schema has changed since the last statement */
-	bool raised_counters;	 /* transaction/ranges.h */
+	bool writes;	      /* a reader met a statement that writes; nothing was done */
+	bool began;	      /* the savepoint is open */
+	bool modifies;	      /* … for a change of its own, and not only for a probe */
+	bool block, implicit; /* between BEGIN and COMMIT; opened by a SAVEPOINT */
+	uint32_t statements;  /* so far */
+	bool schema_changed;  /* this request has changed the schema */
+	bool defines;	      /* it changes definitions, or commits such a change */
+	bool clear_cache;     /* the schema has changed since the last statement */
+	bool raised_counters; /* transaction/ranges.h */
 	/* An online change reads rows in a way that its script does not show. */
 	bool reads_rows;
 	bool deferred;	   /* PRAGMA defer_foreign_keys */
@@ -58,6 +57,8 @@ struct run {
 		cut; /* the records after ROLLBACK TO in a step; len 0: there was none */
 	struct capture_mark start, block_mark;
 	struct savepoints savepoints;
+	/* 0 for a large table, which TRUNCATE empties without reading it. */
+	uint64_t truncated_rows;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
 	int refusal;		     /* SQLite's extended code, if that statement has failed */

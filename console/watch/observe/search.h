@@ -27,7 +27,8 @@ int search_parse(enum search_kind kind, int argc, char *const *argv, json_t **re
 json_t *search_logs(struct cli *cli, const json_t *query, const struct node_set *up,
 		    const struct node_set *silent);
 /* Each group is searched on the node that has most of its log. If `since` is older, an admin's
- * search continues in the continuous backup, so the command must have ACCESS_FLAGS. */
+ * search continues in the continuous backup, so the command must have ACCESS_FLAGS. Group 0 comes
+ * first, because it has the names of dropped databases. */
 int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct err *e);
 
 /* Makes a row of search_wal_fields from a line of the change feed. */

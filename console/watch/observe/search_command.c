@@ -30,8 +30,7 @@ static void print_hints(const json_t *matches)
 		const json_t *match = json_array_get(matches, i);
 		const char *dropped = json_field_text(match, "dropped");
 		has_position |= json_field_text(match, "position")[0] != 0;
-		/* The DROP is in group 0, but a position would have to be in the database's group.
-		 */
+		/* A DROP is in group 0, whose positions a restore cannot use. */
 		if (dropped[0] && !user_shard_number(dropped))
 			fprintf(stderr,
 				"To bring %s back from the continuous backup: drover restore "

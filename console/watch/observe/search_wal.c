@@ -312,13 +312,11 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 	const char *key = json_field_text(query, "key");
 	if (key[0] && !strchr(key, '=') &&
 	    !json_array_size(json_object_get(*ret_result, "matches")))
-		add_note(*ret_result,
-			 json_string(
-				 "The log may have a row number in place of the primary key; try "
-				 "key:COLUMN=VALUE."));
+		add_note(*ret_result, json_string("The log may have a row number in place of the "
+						  "primary key; try key:COLUMN=VALUE."));
 	else if (key[strspn(key, "-0123456789")])
-		add_note(*ret_result, json_string("An update or delete may name its row only by "
-						  "the number under KEY; search "
-						  "for that to see all changes of the row."));
+		add_note(*ret_result,
+			 json_string("An update or delete may name its row only by the number "
+				     "under KEY; search for that to see all changes of the row."));
 	return 0;
 }

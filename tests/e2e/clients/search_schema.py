@@ -70,6 +70,12 @@ def schema_changes():
     position = found("position", "table:stock.t")[-1]
     sql("TRUNCATE t")
     check("TRUNCATE has its number of rows", found("rows", "table:stock.t", "truncate"), [3])
+    sql("CREATE TABLE large(n INT)")
+    cluster.native("WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 30000) "
+                   "INSERT INTO large SELECT i FROM s", "stock")
+    sql("TRUNCATE large")
+    check("a large table's rows are not counted, but rows: finds it",
+          found("rows", "table:large", "truncate", "rows:10"), [None])
     sql("ALTER TABLE t ALTER n SET DEFAULT NULL, COMMENT 'stock'")
     for until, warnings in ((position, ["altered table t"]), (found("position", "table:stock.t")[-1], [])):
         text = said("restore", "--only", "stock", "-d", "copy", "-n", "--until", until)
