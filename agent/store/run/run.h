@@ -57,6 +57,8 @@ struct run {
 		cut; /* the records after ROLLBACK TO in a step; len 0: there was none */
 	struct capture_mark start, block_mark;
 	struct savepoints savepoints;
+	/* 0 for a large table, which TRUNCATE empties without reading it. */
+	uint64_t truncated_rows;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
 	int refusal;		     /* SQLite's extended code, if that statement has failed */
