@@ -320,6 +320,19 @@ static void adapt_column(struct adapter *a, const struct ast *column, const stru
 	}
 }
 
+const struct ast *apply_dialect_late_rename(const struct destination *d,
+					    const struct ast *statement)
+{
+	const struct ast *rename = NULL;
+
+	if (d->m->target->flavor != FLAVOR_MARIADB || statement->kind != AST_ALTER_TABLE)
+		return NULL;
+	for (const struct ast *x = statement->first; x; x = x->next)
+		if (x->kind == AST_RENAME && x->word == W_TABLE)
+			rename = x;
+	return rename && statement->first->next->next ? rename : NULL;
+}
+
 static void adapt_children(struct adapter *a, const struct ast *parent)
 {
 	for (const struct ast *x = parent->first; x; x = x->next) {
@@ -334,6 +347,9 @@ static void adapt_children(struct adapter *a, const struct ast *parent)
 			put_default_collation(a, x, after(a, x));
 		} else if (option == W_ALGORITHM || option == W_LOCK) {
 			buf_put_text(edit(a, x->first->at, x->first->n), "DEFAULT");
+		} else if (x->kind == AST_RENAME && x->word == W_TABLE &&
+			   apply_dialect_late_rename(a->d, parent)) {
+			buf_put_text(edit(a, x->at, x->n), "ALGORITHM = DEFAULT"); /* no action */
 		} else if (x->kind != AST_CAST && x->kind != AST_PARTITIONED) {
 			adapt_children(a, x);
 		}

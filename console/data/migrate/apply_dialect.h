@@ -20,6 +20,11 @@ int apply_dialect_adapt(struct destination *d, const struct source_change *c,
 			const struct ast *statement, const char *first,
 			struct adapted_change *ret_change, struct err *e);
 
+/* MariaDB loses foreign keys if one ALTER TABLE both copies and renames a table. So the adapted
+ * statement lacks its RENAME TO, which this returns for the caller to run afterwards; or NULL. */
+const struct ast *apply_dialect_late_rename(const struct destination *d,
+					    const struct ast *statement);
+
 /* The encoding of c->sql, as common/mysql/encoding.h names it; NULL: none is known. */
 const char *apply_dialect_encoding(const struct source_change *c);
 /* Copies the name in `x`, a node of the syntax tree of c->sql, converted to UTF-8. */

@@ -290,6 +290,21 @@ static int run_once(struct schema_step *s, struct err *e)
 	return failed ? e->code : 0;
 }
 
+/* An earlier run may have done it already, and then the old name is gone. */
+static int rename_late(struct schema_step *s, struct err *e)
+{
+	const struct ast *rename = apply_dialect_late_rename(s->d, s->statement);
+	char name[REMOTE_NAME_SIZE];
+	uint64_t fingerprint = NO_OBJECT;
+
+	if (rename && read_fingerprint(s, &fingerprint, e))
+		return e->code;
+	if (fingerprint == NO_OBJECT)
+		return 0;
+	apply_dialect_name(s->c, rename->first, name);
+	return remote_run(&s->session, e, "ALTER TABLE %N RENAME TO %N", s->name, name);
+}
+
 static int explain(const struct schema_step *s, struct err *e)
 {
 	struct position at = s->d->applied.position;
@@ -323,7 +338,7 @@ int apply_schema_change(struct destination *d, const struct source_change *c, st
 	int rc = lock(&s, e) ? e->code : destination_store(d, e);
 
 	buf_init(&s.comment, REMOTE_SQL_BYTES_MAX);
-	if (rc == 0 && !skipped && run_once(&s, e))
+	if (rc == 0 && !skipped && (run_once(&s, e) || rename_late(&s, e)))
 		rc = explain(&s, e);
 	if (rc == 0 && (skipped || s.kind >= STORED_TRIGGER))
 		rc = dictionary_guard(&s.session, d->name, e);
