@@ -54,6 +54,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_ID_RANGES] = 5,
 	[FEATURE_REPLAY] = 5,
 	[FEATURE_DEFAULT_CLIENTS] = 5,
+	[FEATURE_EFFECTS] = 5,
 	[FEATURE_OPTIONAL_ITEMS] = 5,
 };
 

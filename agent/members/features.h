@@ -113,6 +113,8 @@ enum feature {
 	FEATURE_REPLAY,
 	/* A proxy's session may have CLIENT_DEPRECATE_EOF, and nodes know of a proxy's TLS. */
 	FEATURE_DEFAULT_CLIENTS,
+	/* Results, also those in the log, may have effects (common/proto/effects.h). */
+	FEATURE_EFFECTS,
 	/* Log entries may have optional items (common/proto/record.h). */
 	FEATURE_OPTIONAL_ITEMS,
 	FEATURES_END

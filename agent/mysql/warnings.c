@@ -1,7 +1,6 @@
 #include "agent/mysql/warnings.h"
 
 #include "common/err.h"
-#include "common/proto/value.h"
 #include "common/proto/wire.h"
 
 #include <ctype.h>
@@ -62,25 +61,18 @@ void warnings_add(struct warnings *w, enum warning_level level, unsigned number,
 	wire_bytes(&w->kept, text);
 }
 
-void warnings_take(struct warnings *w, const struct sql_result *r)
+void warnings_take(struct warnings *w, const struct sql_effects *x)
 {
-	struct rd values = r->values;
+	uint32_t taken = 0;
 
-	if (r->kind != SQL_ROWS || r->rows_n != 1)
-		return;
-	struct value v = value_get(&values);
-	if (v.type != VALUE_BLOB)
-		return;
-	struct rd told = rd_of(v.s);
-	uint32_t all = rd_u32(&told), taken = 0;
-	for (; rd_left(&told) > 0 && rd_ok(&told); taken++) {
-		uint8_t level = rd_u8(&told);
-		uint16_t number = rd_u16(&told);
-		struct slice text = rd_bytes(&told);
-		if (rd_ok(&told) && level <= WARNING_ERROR)
+	for (struct rd list = rd_of(x->warnings); rd_left(&list) > 0 && rd_ok(&list); taken++) {
+		uint8_t level = rd_u8(&list);
+		uint16_t number = rd_u16(&list);
+		struct slice text = rd_bytes(&list);
+		if (rd_ok(&list) && level <= WARNING_ERROR)
 			warnings_add(w, level, number, text);
 	}
-	w->n += all > taken ? all - taken : 0;
+	w->n += x->warnings_n > taken ? x->warnings_n - taken : 0;
 }
 
 bool warnings_first(const struct warnings *w, unsigned *ret_number, struct slice *ret_text)

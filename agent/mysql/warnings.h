@@ -35,9 +35,8 @@ static inline uint16_t warnings_current(const struct warnings *w)
 	return w->old ? 0 : (uint16_t)w->n;
 }
 
-/* Adds the warnings raised by SQL functions, given the result of the query that collects them
- * (agent/store/functions/warned.h). */
-void warnings_take(struct warnings *w, const struct sql_result *r);
+/* Adds the warnings that SQL functions have raised in the store. */
+void warnings_take(struct warnings *w, const struct sql_effects *x);
 
 /* The first that is not a note; false: there is none. The text is valid until the next change. */
 bool warnings_first(const struct warnings *w, unsigned *ret_number, struct slice *ret_text);

@@ -61,7 +61,7 @@ struct emit {
 	bool strict;	       /* a write that rejects non-numeric strings as numbers: 1292 */
 	bool alone;	       /* a single-row INSERT, which rejects NULLs even if lax */
 	bool by_row;	       /* … or rejected per matched row, so no rows means no error */
-	bool warns;	       /* its functions may raise warnings: my_warned() */
+	bool warns;	       /* its functions may raise warnings */
 	bool inexact_decimals; /* a DECIMAL column that is not my_type.corrected has been named */
 	bool in_rule;	       /* in a generated column or check */
 	bool uncorrected;      /* in_rule, and the table is not my_table.corrected */

@@ -62,6 +62,7 @@ struct plan_session {
 	bool reports_duplicates; /* FEATURE_DUPLICATE_LOCKS */
 	bool applications;	 /* FEATURE_APPLICATIONS */
 	bool typed;		 /* FEATURE_TYPED_REQUESTS */
+	bool effects;		 /* FEATURE_EFFECTS */
 	/* Results of the functions that the session evaluates (calls.h), in statement order.
 	 * `describes`: the statement will not run, so they may have any value. */
 	const struct value *answers;
@@ -145,7 +146,6 @@ enum plan_ids {
 	IDS_NONE,
 	IDS_NUMBERED, /* the same, when the table generates the ids */
 	IDS_GIVEN,    /* the last row's */
-	IDS_TOLD,     /* what LAST_INSERT_ID(x) was given */
 	IDS_PARAM,    /* as the parameter `id_param` says: NULL and 0 number the row */
 };
 
@@ -155,7 +155,7 @@ enum plan_info {
 	INFO_FOUND,   /* an UPDATE: rows found, and changed */
 	INFO_GIVEN,   /* an INSERT of `records` rows */
 	INFO_TAKEN,   /* … of a query's rows; ALTER TABLE: of those that were copied */
-	INFO_TALLIED, /* … of rows that may conflict: my_tally() follows my_warned() */
+	INFO_TALLIED, /* … of rows that may conflict */
 };
 
 /* What a statement does with temporary tables (context/temporary_tables.h). */
@@ -217,7 +217,8 @@ struct plan {
 	uint32_t id_param;	/* from 0 */
 	struct my_type id_type; /* of the column that stores it */
 	unsigned numbers_from;	/* the statement, from 1, with the first numbered row; 0: any */
-	bool asks_generated_id; /* only the store knows which row got the first generated id */
+	bool offers_ids;	/* only the store knows which row got the first generated id */
+	bool gives_id;		/* it is a write that calls LAST_INSERT_ID(x) */
 	bool hides_id;		/* a view lacks the column, and so LAST_INSERT_ID() stays */
 	enum plan_info info;
 	uint32_t records;
@@ -300,9 +301,12 @@ struct plan {
 	/* SET, SELECT … INTO: the variables' names, each ended by a NUL */
 	struct buf names;
 	uint32_t names_n;
-	bool explains;	  /* SQLite's plan is shown as MySQL's: explain.h */
-	bool finds_rows;  /* the last statement's only value is for FOUND_ROWS() */
-	unsigned warned;  /* which of `sql`, from 1, returns warnings; 0: none */
+	bool explains;	 /* SQLite's plan is shown as MySQL's: explain.h */
+	bool finds_rows; /* the last statement's only value is for FOUND_ROWS() */
+	unsigned warned; /* which of `sql`, from 1, queries the effects; 0: none */
+	/* Any warning would be a trigger's, which MySQL discards. The store cannot tell them apart.
+	 */
+	bool drops_warnings;
 	bool returns_ids; /* rows mean changed ones; the second value is the rowid */
 	/* The OFFSET of a query, which FOUND_ROWS() includes: a number, or a parameter from 1. */
 	int64_t offset_rows;

@@ -146,7 +146,7 @@ static void explain(struct emit *m, const struct ast *x)
 	d->columns = NULL;
 	d->columns_n = 0;
 	d->ids = IDS_NONE;
-	d->counts = d->finds_rows = d->locks = false;
+	d->counts = d->gives_id = d->finds_rows = d->locks = false;
 	d->lifts = d->skips = 0;
 	d->explains = !format;
 }
@@ -213,7 +213,7 @@ static void suit_release(struct emit *m)
 {
 	struct plan *d = m->d;
 
-	d->counts = d->defines = false;
+	d->counts = d->gives_id = d->defines = false;
 	d->lifts = 0;
 	d->ids = IDS_GUESSED;
 	d->schema = 0;
@@ -270,12 +270,13 @@ static void confirm_skipped(struct emit *m)
 	emit_end_statement(m);
 }
 
-/* Appends a query for the warnings, counts and ids that SQL functions have collected. */
-static void ask_warnings(struct emit *m, const struct ast *x)
+/* Below feature level 5, results have no effects. Appends a query for those that the statement is
+ * likely to have, which agent/mysql/session/counts.c reads. */
+static void query_effects(struct emit *m, const struct ast *x)
 {
 	bool tallies = m->d->info == INFO_TALLIED && x->kind == AST_INSERT;
-	bool generated = m->d->asks_generated_id;
-	bool told = m->d->ids == IDS_TOLD && m->c->session->applications &&
+	bool generated = m->d->offers_ids;
+	bool told = m->d->gives_id && m->c->session->applications &&
 		    (generated || x->kind != AST_INSERT);
 
 	if (!(m->warns || tallies || told || generated) || !m->d->statements_n ||
@@ -341,8 +342,12 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	confirm_skipped(m);
 	view_check(m, m->checked);
 	authorize_planned(m);
-	if (!m->plain)
-		ask_warnings(m, x);
+	d->drops_warnings = m->fires && !m->warns;
+	if (m->c->session->effects)
+		for (unsigned i = 0; assigns && i < d->descriptors_n; i++)
+			d->descriptors[i].traits |= TRAIT_EFFECTS;
+	else if (!m->plain)
+		query_effects(m, x);
 	if (assigns)
 		assigned_end(m);
 	if (m->uncovered && m->missing.n && !m->rc)

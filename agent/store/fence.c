@@ -3,26 +3,13 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/transaction/transact.h"
 #include "common/invariant.h"
+#include "common/proto/legacy_done.h"
 
 static void abort_transaction(struct namespace *ns, uint64_t client)
 {
 	for (struct transaction *t = ns->store->transactions; t; t = t->next)
 		if (t->client == client && t->ns == ns)
 			transact_abort(t, "its session has moved to another node");
-}
-
-static void put_results(struct store_request *r, uint64_t sequence, struct slice answer)
-{
-	struct record_results stored = {0};
-
-	record_answer_decode(answer, &stored);
-	buf_clear(&r->results);
-	sql_result_done(&r->results, (int64_t)sequence, stored.kind == RECORD_ANSWER_RESULTS);
-	r->results_n = 1;
-	if (sequence == 0 && stored.kind == RECORD_ANSWER_SUMS) {
-		sql_result_done(&r->results, 0, stored.last_rowid);
-		r->results_n++;
-	}
 }
 
 int fence_execute(struct batch *b, struct store_request *r, struct err *e)
@@ -38,8 +25,7 @@ int fence_execute(struct batch *b, struct store_request *r, struct err *e)
 	if (last)
 		buf_append(&b->answer, last->answer, last->answer_n);
 	else if (forgotten)
-		record_answer_sums(&b->answer, 0,
-				   forgotten > INT64_MAX ? INT64_MAX : (int64_t)forgotten);
+		legacy_done_store_forgotten(&b->answer, forgotten);
 	else
 		wire_u8(&b->answer, RECORD_ANSWER_NONE);
 	if (!buf_ok(&b->answer))
@@ -55,7 +41,8 @@ int fence_execute(struct batch *b, struct store_request *r, struct err *e)
 		return attempt_undo(&run, execute_before(b, &run), e);
 	}
 	abort_transaction(ns, client);
-	put_results(r, sequence, buf_slice(&b->answer));
+	buf_clear(&r->results);
+	r->results_n = legacy_done_put_fence(&r->results, sequence, buf_slice(&b->answer));
 	r->wrote = ns->changed = true;
 	return dedup_put(&ns->dedup, client, sequence | SQL_FENCED, DEDUP_UNPROPOSED, b->ordinal++,
 			 buf_slice(&b->answer), e);

@@ -6,11 +6,9 @@
  * other, and run/retry.h then rejects the client's requests. A request with exactly that number
  * gets the stored response. The client's open transaction is rolled back.
  *
- * The fence's own result is DONE. `changes` is the sequence number of the client's last write, or
- * 0; `last_rowid` is 1 if the whole response to it is stored. If no write is known but one may have
- * been forgotten, a second DONE follows, whose `last_rowid` is the newest log index that such a
- * write can have. That index is stored in place of a response, so fencing again gives the same
- * results on every node.
+ * The fence's own result is a struct fence_result (common/proto/legacy_done.h). Its
+ * `forgotten_until` is stored in place of a response, so fencing again gives the same result on
+ * every node.
  *
  * Threads: the store's.
  */

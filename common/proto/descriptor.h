@@ -34,6 +34,7 @@ enum sql_trait {
 	/* An INSERT that takes about as long as applying its rows would. Offloading it
 	 * (agent/store/transaction/offload.h) would not shorten the wait of other writes. */
 	TRAIT_BULK = 256,
+	TRAIT_EFFECTS = 512, /* its result has its effects (effects.h); from feature level 5 on */
 };
 
 struct sql_descriptor {

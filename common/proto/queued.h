@@ -79,15 +79,12 @@ void row_change_json_row(struct buf *b, const struct row_change *change, struct 
  * who may handle all conflicts. */
 enum merge_verb {
 	/* Node id, node name, queue id, namespace id, the replica's wall clock, and transactions.
-	 * The result's `changes` is the position: the number of the last of them that is merged, or
-	 * 0 if earlier ones are missing. Its `last_rowid` counts the transactions that this request
-	 * has listed, and above MERGE_COUNT_BITS all that it has merged. */
+	 * The result is a struct merge_result (legacy_done.h). */
 	MERGE_QUEUE = 1,
 	MERGE_POLICY,  /* table, column, policy: as policy_set() */
 	MERGE_RETRY,   /* conflict id, user, and from level 4 on any corrections (corrections.h) */
 	MERGE_DISCARD, /* conflict id or 0 for all, user */
 };
 #define MERGE_PARAMS_MAX 7
-#define MERGE_COUNT_BITS 32
 
 #endif

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define CONFLICTED (-1) /* as `changes` in a RECORD_ANSWER_SUMS */
+
 #define FLAG_MASK 0xf0
 
 static bool part_take(struct rd *r, struct record_part *ret_part)
@@ -405,7 +407,7 @@ bool record_answer_decode(struct slice answer, struct record_results *ret_result
 		break;
 	case RECORD_ANSWER_SUMS:
 		a.changes = rd_svarint(&r);
-		a.last_rowid = rd_svarint(&r);
+		*(a.changes == CONFLICTED ? &a.conflict_id : &a.last_rowid) = rd_svarint(&r);
 		break;
 	default:
 		return false;
@@ -548,4 +550,9 @@ void record_answer_sums(struct buf *b, int64_t changes, int64_t last_rowid)
 	wire_u8(b, RECORD_ANSWER_SUMS);
 	wire_svarint(b, changes);
 	wire_svarint(b, last_rowid);
+}
+
+void record_answer_conflict(struct buf *b, int64_t conflict_id)
+{
+	record_answer_sums(b, CONFLICTED, conflict_id);
 }

@@ -59,7 +59,8 @@
  *
  * An answer is a byte, 0: none; 1: varint number of results and their bytes as in an SQL answer
  * (common/proto/sql.h); 2: the results were too large to keep: zigzag varints changes and last
- * rowid, and a retry gets one DONE result with these (but see RECORD_CONFLICTED).
+ * rowid, and a retry gets one DONE result with these. With -1 changes, the transaction was
+ * written offline and not applied, and the second number is its conflict's id.
  *
  * The store writes records; the store (apply) and every program that shows the log read them.
  * Decoding allocates nothing; slices point into the payload.
@@ -102,9 +103,6 @@ enum record_kind {
 #define RECORD_MARK_OPTIONS (1ull << 63)
 
 enum record_answer { RECORD_ANSWER_NONE = 0, RECORD_ANSWER_RESULTS = 1, RECORD_ANSWER_SUMS = 2 };
-/* A value of `changes` in a RECORD_ANSWER_SUMS: the transaction was written offline and not
- * applied. `last_rowid` is then its conflict's id. */
-#define RECORD_CONFLICTED (-1)
 
 /* Reading. */
 
@@ -232,6 +230,7 @@ struct record_results {
 	uint32_t results_n; /* RESULTS */
 	struct slice results;
 	int64_t changes, last_rowid; /* SUMS */
+	int64_t conflict_id;	     /* SUMS: it was written offline and not applied; 0: it was */
 };
 bool record_answer_decode(struct slice answer, struct record_results *ret_results);
 
@@ -262,5 +261,6 @@ void record_definition_put(struct buf *b, const char *name, const char *const *c
 			   uint32_t keys_n);
 void record_answer_results(struct buf *b, uint32_t results_n, struct slice results);
 void record_answer_sums(struct buf *b, int64_t changes, int64_t last_rowid);
+void record_answer_conflict(struct buf *b, int64_t conflict_id);
 
 #endif

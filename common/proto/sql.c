@@ -556,6 +556,7 @@ int sql_result_next(struct sql_result_cursor *c, struct sql_result *ret_result)
 	default:
 		return -1;
 	}
+	res.has_effects = sql_effects_get(&c->rd, &res.effects);
 	if (!rd_ok(&c->rd))
 		return -1;
 	res.kind = (enum sql_result_kind)kind;

@@ -14,6 +14,7 @@
 
 #include "common/err.h"
 #include "common/proto/descriptor.h"
+#include "common/proto/effects.h"
 #include "common/proto/value.h"
 
 #define SQL_NAMESPACE_MAX 64 /* bytes of a namespace's name, NUL included */
@@ -47,10 +48,9 @@ enum sql_flag {
 };
 
 /* More flags, for counting changes as MySQL does. An INSERT counts 2 for a row that it updates (ON
- * CONFLICT) or replaces. An unchanged row counts 0, or 1 with SQL_COUNT_FOUND. last_rowid is the
- * rowid of the last inserted row, or with SQL_FIRST_ID of the first. If no row was inserted, it is
- * the negated rowid of the last changed row. It can instead be the value passed to my_last_id(), or
- * with SQL_COUNT_SAME the number of rows that an UPDATE left unchanged. */
+ * CONFLICT) or replaces. An unchanged row counts 0, or 1 with SQL_COUNT_FOUND. SQL_FIRST_ID says
+ * that the table may generate the ids. That and SQL_COUNT_SAME also select what last_rowid holds
+ * (legacy_done.h). */
 #define SQL_COUNT_CHANGED 64u
 #define SQL_COUNT_FOUND 128u
 #define SQL_FIRST_ID 256u
@@ -286,6 +286,8 @@ struct sql_result {
 	uint64_t rows_n;    /* ROWS */
 	bool truncated;	    /* ROWS: cut off at the row limit */
 	struct rd values;   /* ROWS: value_get() columns_n * rows_n times */
+	bool has_effects;   /* only after TRAIT_EFFECTS, and not if all of them are zero */
+	struct sql_effects effects;
 };
 void sql_result_done(struct buf *b, int64_t changes, int64_t last_rowid);
 /* ROWS: begin writes names and declared types and reserves space for the count; then add the values

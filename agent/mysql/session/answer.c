@@ -141,19 +141,6 @@ static void take_catalog(struct mysql_session *s, const struct sql_answer *a)
 		answer_begin_again(s);
 }
 
-/* The second value of the first or the last row. */
-static int64_t returned_id(const struct sql_result *r, bool first)
-{
-	struct rd values = r->values;
-	int64_t id = 0;
-
-	for (uint64_t i = 0; i < r->rows_n && !(first && i); i++) {
-		value_get(&values);
-		id = value_get(&values).i;
-	}
-	return id;
-}
-
 void answer_forget_database(struct mysql_session *s)
 {
 	const struct plan *d = &s->run.d;
@@ -198,38 +185,24 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct sql_result_cursor cursor;
 	struct sql_result r, rows = {.kind = SQL_DONE};
-	uint64_t changes = 0, same = 0;
-	int64_t last_rowid = 0, found = -1;
-	struct rd told = {0};
+	struct sql_effects sum = {0};
+	int64_t found = -1;
 	int got;
 	unsigned at = 0;
 
 	sql_result_cursor_init(&cursor, a);
 	while ((got = sql_result_next(&cursor, &r)) == 1) {
-		at++;
-		if (at == s->run.d.warned) {
-			warnings_take(&s->warnings, &r);
-			told = r.values;
+		counts_add(s, ++at, &r, &sum);
+		if (at == s->run.d.warned)
 			continue;
-		}
 		if (s->run.d.assigned_n && (at == 1 || at == s->run.d.statements_n)) {
 			if (at > 1 && s->run.purpose != FOR_PREPARED)
 				answer_assigned(s, &r);
-		} else if (r.kind == SQL_ROWS && s->run.d.returns_ids) {
-			changes += r.rows_n;
-			last_rowid = returned_id(&r, s->run.d.ids == IDS_NUMBERED);
-		} else if (r.kind == SQL_ROWS && rows.kind == SQL_ROWS && s->run.d.finds_rows) {
-			found = value_get(&r.values).i;
-		} else if (r.kind == SQL_ROWS) {
-			if (rows.kind != SQL_ROWS || r.rows_n > 0)
+		} else if (r.kind == SQL_ROWS && !s->run.d.returns_ids) {
+			if (rows.kind == SQL_ROWS && s->run.d.finds_rows)
+				found = value_get(&r.values).i;
+			else if (rows.kind != SQL_ROWS || r.rows_n > 0)
 				rows = r;
-		} else if (at != s->run.d.lifts) {
-			changes += (uint64_t)r.changes;
-			same += (uint64_t)r.last_rowid; /* with SQL_COUNT_SAME */
-			if (!s->run.d.returns_ids &&
-			    (last_rowid == 0 || s->run.d.ids != IDS_NUMBERED ||
-			     at == s->run.d.numbers_from))
-				last_rowid = r.last_rowid;
 		}
 	}
 	if (got < 0) {
@@ -237,8 +210,8 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		return;
 	}
 	/* RETURNING sets LAST_INSERT_ID(), although it has no OK packet. */
-	if (rows.kind == SQL_ROWS && s->run.d.asks_generated_id)
-		counts_id(s, 0, 0, told);
+	if (rows.kind == SQL_ROWS && s->run.d.offers_ids)
+		counts_id(s, &sum);
 	if (rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY && !procedure_evaluates(s))
 		s->found_rows = found >= 0 ? found : answer_found_rows(s, rows.rows_n);
 	if (s->procedure && rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY &&
@@ -259,21 +232,21 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 	}
 	if (s->run.d.kind == PLAN_SAVEPOINT && s->run.d.tree)
 		transaction_savepoint_done(s);
-	if (changes && keeps_collation(s))
+	if (sum.affected && keeps_collation(s))
 		return;
 	answer_forget_database(s);
 	if (!remember_classes(s))
 		return;
 	/* The rows that drover's statements write are not the client's. A database counts once. */
 	if (s->run.d.kind == PLAN_DATABASE)
-		changes = changes && s->run.d.database[0];
-	changes += s->run.d.collation && s->run.d.kind == PLAN_WRITE;
+		sum.affected = sum.affected && s->run.d.database[0];
+	sum.affected += s->run.d.collation && s->run.d.kind == PLAN_WRITE;
 	if (s->run.purpose == FOR_USE) {
 		memcpy(s->database, s->run.database, sizeof s->database);
 		s->track.any = s->track.database = true;
 	}
-	counts_info(s, changes, same, told);
-	query_succeed(s, changes, counts_id(s, changes, last_rowid, told));
+	counts_info(s, &sum);
+	query_succeed(s, (uint64_t)sum.affected, counts_id(s, &sum));
 }
 
 /* The statement itself, and not the COMMIT that it has waited for. */

@@ -8,10 +8,14 @@ struct mysql_session;
 
 /* For the request. `found`: the client counts rows that an UPDATE found. */
 uint32_t counts_flags(const struct plan *d, bool found);
-/* The insert id for the OK packet, from the response. Updates LAST_INSERT_ID() if necessary. */
-uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid, struct rd told);
-/* Prepares the text of the next OK. `same`: the rows that an UPDATE left as they were. `told`: the
- * row of my_warned(). */
-void counts_info(struct mysql_session *s, uint64_t changes, uint64_t same, struct rd told);
+/* Adds the effects of the plan's statement `at`, from 1, to *sum, and its warnings to the
+ * session's.
+ */
+void counts_add(struct mysql_session *s, unsigned at, const struct sql_result *r,
+		struct sql_effects *sum);
+/* The insert id for the OK packet. Updates LAST_INSERT_ID() if necessary. */
+uint64_t counts_id(struct mysql_session *s, const struct sql_effects *sum);
+/* Prepares the text of the next OK. */
+void counts_info(struct mysql_session *s, const struct sql_effects *sum);
 
 #endif

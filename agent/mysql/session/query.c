@@ -87,6 +87,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.typed = local_feature_on(s->shared->service, FEATURE_TYPED_REQUESTS),
 		.reports_duplicates = local_feature_on(s->shared->service, FEATURE_DUPLICATE_LOCKS),
 		.applications = local_feature_on(s->shared->service, FEATURE_APPLICATIONS),
+		.effects = local_feature_on(s->shared->service, FEATURE_EFFECTS),
 		.reads_here = !s->in_transaction && s->variables.autocommit,
 		.answers = s->run.answers,
 		.answers_n = s->run.answers_n,

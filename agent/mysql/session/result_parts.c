@@ -1,6 +1,7 @@
 #include "agent/mysql/session/result_parts.h"
 
 #include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/counts.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/request/local_stream.h"
@@ -124,17 +125,18 @@ static int show_last(struct mysql_session *s, const struct sql_answer *a, struct
 	const struct plan *d = &s->run.d;
 	struct sql_result_cursor cursor;
 	struct sql_result rows, r;
+	struct sql_effects unused = {0};
 
 	sql_result_cursor_init(&cursor, a);
 	if (sql_result_next(&cursor, &rows) != 1 || rows.kind != SQL_ROWS)
 		return err_set(e, ERR_PROTOCOL, MALFORMED);
 	s->found_rows = answer_found_rows(s, s->parts.rows_n + rows.rows_n);
+	counts_add(s, s->parts.results_n + 1, &rows, &unused);
 	for (unsigned at = s->parts.results_n + 2; sql_result_next(&cursor, &r) == 1; at++) {
-		if (at == d->warned)
-			warnings_take(&s->warnings, &r);
-		else if (d->assigned_n && at == d->statements_n)
+		counts_add(s, at, &r, &unused);
+		if (d->assigned_n && at == d->statements_n)
 			answer_assigned(s, &r);
-		else if (d->finds_rows)
+		else if (d->finds_rows && at != d->warned)
 			s->found_rows = value_get(&r.values).i;
 	}
 	return show(s, &rows, e);

@@ -4,6 +4,7 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
 #include "common/invariant.h"
+#include "common/proto/legacy_done.h"
 
 static void submit(struct mysql_session *s, const struct sql_request *head, uint32_t timeout_ms)
 {
@@ -146,16 +147,14 @@ void takeover_begin(struct mysql_session *s, uint64_t old_client, enum takeover_
 static void take_fence(struct failover *f, const struct sql_answer *a)
 {
 	struct session_takeover *t = &f->takeover;
-	struct sql_result_cursor results;
-	struct sql_result last, forgotten;
+	struct fence_result fence = legacy_done_get_fence(a);
 
-	sql_result_cursor_init(&results, a);
-	if (sql_result_next(&results, &last) == 1 && (uint64_t)last.changes > t->last_sequence) {
-		t->last_sequence = (uint64_t)last.changes;
-		t->has_response = last.last_rowid;
+	if (fence.sequence > t->last_sequence) {
+		t->last_sequence = fence.sequence;
+		t->has_response = fence.has_response;
 	}
-	if (sql_result_next(&results, &forgotten) == 1 && a->group < f->record.groups_n)
-		t->forgotten |= (uint64_t)forgotten.last_rowid > f->record.after[a->group];
+	if (a->group < f->record.groups_n)
+		t->forgotten |= fence.forgotten_until > f->record.after[a->group];
 }
 
 void takeover_answered(struct mysql_session *s, const struct sql_answer *a)

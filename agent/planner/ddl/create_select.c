@@ -282,6 +282,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	if (emit_ok(m) && fills) {
 		define_check_children(m, c, &t);
 		trigger_refresh(m, c, &t, TABLE_CREATED);
+		m->d->gives_id = false;
 		uint32_t numbered = my_table_numbered(&t);
 		if (numbered == UINT32_MAX) {
 			m->d->ids = IDS_NONE;

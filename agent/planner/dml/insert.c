@@ -285,7 +285,7 @@ void plan_insert(struct emit *m, const struct ast *x)
 	if (!emit_ok(m))
 		return;
 	in.offers_ids = insert_offers_ids(m, &in, rows);
-	m->d->asks_generated_id |= in.offers_ids;
+	m->d->offers_ids |= in.offers_ids;
 	tell_rows(m, &in, rows);
 	if (in.each_row)
 		put_script(m, &in);

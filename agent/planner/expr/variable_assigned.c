@@ -30,7 +30,7 @@ static bool is_global(const struct ast *x)
 	return x->kind == AST_SYSTEM && x->word == W_GLOBAL;
 }
 
-/* Is LAST_INSERT_ID(x) treated like an assigned variable? A write reports it instead: IDS_TOLD. */
+/* Is LAST_INSERT_ID(x) treated like an assigned variable? A write reports it instead: gives_id. */
 static bool is_statement_of_ids(const struct emit *m)
 {
 	return m->d->kind != PLAN_WRITE;

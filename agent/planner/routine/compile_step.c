@@ -275,14 +275,15 @@ static const struct term *write_rows(struct emit *m, const struct ast *x)
 	}
 	m->strict = !stored_lax(m, x);
 	m->d->ids = IDS_NONE;
+	m->d->gives_id = false;
 	m->d->parents = x->kind == AST_DELETE;
 	const struct term *direct = program_begin_write(m, x);
 	program_put_write(m, x,
 			  term_print(m, TERM(m, "my_running(%)", term_text(m, k->trigger->name))));
 	k->statements = emit_take(m, at);
-	k->kind = m->d->ids == IDS_NUMBERED ? "write numbered"
-		  : m->d->parents	    ? "write parents"
-					    : "write";
+	k->kind = m->d->ids == IDS_NUMBERED && !m->d->gives_id ? "write numbered"
+		  : m->d->parents			       ? "write parents"
+							       : "write";
 	return direct ? direct : term_word(m, "NULL");
 }
 

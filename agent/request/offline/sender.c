@@ -5,6 +5,7 @@
 #include "agent/store/merge/merge.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/proto/legacy_done.h"
 #include "common/proto/queued.h"
 
 #define BATCH_BYTES (128u << 10)
@@ -20,7 +21,7 @@ static void on_answer(void *ctx, const struct sql_answer *a)
 	struct offline_sender *s = ctx;
 	void (*wake)(void *ctx) = s->wake;
 	void *wake_ctx = s->ctx;
-	struct sql_result result;
+	struct merge_result result;
 
 	s->outcome.code = 0;
 	if (a->status) {
@@ -28,10 +29,10 @@ static void on_answer(void *ctx, const struct sql_answer *a)
 		if (a->status == ERR_LIMIT)
 			err_wrap(&s->outcome,
 				 "if segment_mb or request_mb was lowered, raise it again");
-	} else if (!sql_first_result(a, &result) || result.kind != SQL_DONE) {
+	} else if (!legacy_done_get_merge(a, &result)) {
 		err_set(&s->outcome, ERR_PROTOCOL, "the leader's response is malformed");
 	} else {
-		s->position = (uint64_t)result.changes;
+		s->position = result.position;
 		s->position_index = a->index;
 	}
 	atomic_store(&s->answered, true); /* the sender may be freed from here on */

@@ -37,12 +37,19 @@ void warned_cut(struct warned_mark mark)
 	told.bytes_n = mark.bytes_n;
 }
 
+uint32_t warned_list(struct warned_mark mark, struct slice *ret_list)
+{
+	*ret_list = slice_of(told.bytes + mark.bytes_n,
+			     told.bytes_n > mark.bytes_n ? told.bytes_n - mark.bytes_n : 0);
+	return told.n > mark.n ? told.n - mark.n : 0;
+}
+
 bool warned_since(struct warned_mark mark, struct err *ret)
 {
-	size_t n = told.bytes_n > mark.bytes_n ? told.bytes_n - mark.bytes_n : 0;
+	struct slice list;
 
-	for (struct rd r = rd_of(slice_of(told.bytes + mark.bytes_n, n));
-	     rd_ok(&r) && rd_left(&r);) {
+	warned_list(mark, &list);
+	for (struct rd r = rd_of(list); rd_ok(&r) && rd_left(&r);) {
 		unsigned level = rd_u8(&r), number = rd_u16(&r);
 		struct slice text = rd_bytes(&r);
 		if (level == LEVEL_WARNING)

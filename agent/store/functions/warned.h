@@ -1,6 +1,7 @@
-/* Warnings raised by MySQL's functions, such as a non-numeric string or a truncated value. `SELECT
- * my_warned()`, the last statement of a request, returns them for SHOW WARNINGS: their count, then
- * level, number and message of the first ones (common/proto/wire.h); NULL if there are none.
+/* Warnings raised by MySQL's functions, such as a non-numeric string or a truncated value. They
+ * become part of the statement's effects (common/proto/effects.h). Below feature level 5, a request
+ * ends with `SELECT my_warned()` instead, which returns their count as a u32 and the same list, or
+ * NULL if there are none.
  *
  * They are kept by the thread that runs the request. Bounds: WARNED_MAX, WARNED_BYTES_MAX. */
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_WARNED_H
@@ -28,13 +29,17 @@ struct warned_mark {
 };
 struct warned_mark warned_mark(void);
 void warned_cut(struct warned_mark mark);
+/* Returns the number of warnings after the mark. *ret_list is as sql_effects.warnings, and valid
+ * until the next change. */
+uint32_t warned_list(struct warned_mark mark, struct slice *ret_list);
 /* The first warning after the mark, not counting notes. false: there is none. */
 bool warned_since(struct warned_mark mark, struct err *ret);
 void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The same as a note: nothing is wrong. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* The row counts of the last write statement. my_tally(0), (1) and (2) return these. */
+/* The row counts of the last write statement. my_tally(0), (1) and (2) return these, for
+ * requests below feature level 5. */
 void warned_tally(int64_t inserted, int64_t changed, int64_t same);
 
 extern const struct function_row warned_functions[];

@@ -11,6 +11,7 @@
 #include "agent/store/namespace/state.h"
 #include "common/clock.h"
 #include "common/mark.h"
+#include "common/proto/legacy_done.h"
 #include "common/proto/merge.h"
 #include "common/proto/privileges.h"
 
@@ -50,7 +51,7 @@ static void next_transaction(struct merging *g, struct sender next)
 
 	if (g->open.conflict) {
 		buf_clear(&g->answer);
-		record_answer_sums(&g->answer, RECORD_CONFLICTED, g->open.conflict);
+		record_answer_conflict(&g->answer, g->open.conflict);
 		run->merged.failed |= !buf_ok(&g->answer);
 		g->open.answer = buf_slice(&g->answer);
 	}
@@ -289,7 +290,7 @@ static int merge_all(struct merging *g, struct rd queue, struct err *e)
 		code = merge_next(g, &queue, e);
 	while (!code && (!g->any || clock_mono_us() <= until_us));
 	ns->capture.len_max = len_max;
-	g->m.run->last_rowid = (int64_t)((g->position - first) << MERGE_COUNT_BITS | g->listed);
+	g->m.run->last_rowid = legacy_done_pack_merge((uint32_t)(g->position - first), g->listed);
 	g->m.run->r->awaits = g->m.run->defines ? AWAITS_FLUSH : AWAITS_NOTHING;
 	return code < 0 ? code : 0;
 }

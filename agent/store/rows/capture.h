@@ -93,7 +93,7 @@ struct capture {
 	struct word_watch *words;	/* is told the rowids that rows leave; or NULL */
 	struct conform *conform;	/* notes the rows whose values need converting; or NULL */
 	const struct sqlite_gate *gate; /* checks new rows (schema/gate_rows.h); or NULL */
-	struct tally tally;		/* of the current statement */
+	struct sql_effects tally;	/* of the current statement */
 	const sqlite3_value *absent;	/* how SQLite reports a column that a row lacks */
 	struct foreign *foreign;	/* notes the changes of foreign keys; or NULL */
 	int (*foreign_note)(struct foreign *f, struct schema_table *t, struct hook_row *before,

@@ -3,7 +3,7 @@
 #include "agent/store/base/insert_ids.h"
 #include "common/proto/sql.h"
 
-void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same)
+void tally_row(struct sql_effects *t, sqlite3 *db, int op, int64_t rowid, bool same)
 {
 	if (sqlite3_preupdate_depth(db) > 0)
 		return;
@@ -22,31 +22,8 @@ void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same)
 	}
 }
 
-void tally_append(struct tally *sum, const struct tally *t)
-{
-	sum->first_id = sum->inserted ? sum->first_id : t->first_id;
-	sum->last_id = t->inserted ? t->last_id : sum->last_id;
-	sum->changed_id = t->changed ? t->changed_id : sum->changed_id;
-	sum->generated_id = sum->generated_id ? sum->generated_id : t->generated_id;
-	sum->inserted += t->inserted;
-	sum->changed += t->changed;
-	sum->same += t->same;
-	sum->deleted += t->deleted;
-}
-
-int64_t tally_changes(const struct tally *t, bool inserts, uint32_t flags)
+int64_t tally_changes(const struct sql_effects *t, bool inserts, uint32_t flags)
 {
 	return t->inserted + t->deleted + t->changed * (inserts ? 2 : 1) +
 	       (flags & SQL_COUNT_FOUND ? t->same : 0);
-}
-
-int64_t tally_id(const struct tally *t, int64_t told, uint32_t flags)
-{
-	if (flags & SQL_COUNT_SAME)
-		return t->same;
-	if (told && told != t->last_id)
-		return told;
-	if (t->inserted)
-		return flags & SQL_FIRST_ID ? t->first_id : t->last_id;
-	return -t->changed_id;
 }

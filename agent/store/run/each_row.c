@@ -5,6 +5,7 @@
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
 #include "common/array.h"
+#include "common/proto/legacy_done.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -14,9 +15,9 @@ struct script {
 	const struct sql_statement *q;
 	struct slice *statements;
 	size_t n;
-	struct tally sum;
-	int64_t extra; /* for the rows that count twice */
-	int64_t told;  /* tally.h */
+	struct sql_effects sum;
+	int64_t extra;	   /* for the rows that count twice */
+	int64_t sqlite_id; /* for legacy_done_pack() */
 };
 
 /* Splits the script, so that its statements can be found in the cache. */
@@ -38,13 +39,13 @@ static int split(struct script *s, struct err *e)
 
 static void count(struct script *s)
 {
-	const struct tally *t = &s->run->ns->capture.tally;
-	int64_t told = sqlite3_last_insert_rowid(s->run->c->db);
+	const struct sql_effects *t = &s->run->ns->capture.tally;
+	int64_t id = sqlite3_last_insert_rowid(s->run->c->db);
 
-	if (told && told != t->last_id)
-		s->told = told;
+	if (id && id != t->last_id)
+		s->sqlite_id = id;
 	s->extra += queue_counted() > 1 ? t->changed : 0;
-	tally_append(&s->sum, t);
+	sql_effects_add(&s->sum, t);
 }
 
 /* Turns the statement's error into a warning if my_counted() has listed that error. Not if OR FAIL
@@ -118,7 +119,7 @@ static int run_row(struct script *s, struct err *e)
 
 int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 {
-	struct script s = {.run = run, .q = q, .told = run->inserted};
+	struct script s = {.run = run, .q = q, .sqlite_id = run->inserted};
 	uint32_t flags = run->r->sql->flags;
 
 	run->last = NULL; /* the script's statements may displace it from the cache */
@@ -137,8 +138,9 @@ int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 	run->each_row = false;
 	queue_end();
 	free(s.statements);
-	run->changed = tally_changes(&s.sum, false, flags) + s.extra;
-	run->inserted = tally_id(&s.sum, s.told, flags);
+	run->effects = s.sum;
+	run->effects.affected = run->changed = tally_changes(&s.sum, false, flags) + s.extra;
+	run->inserted = legacy_done_pack(&s.sum, s.sqlite_id, flags);
 	warned_tally(s.sum.inserted, s.sum.changed, s.sum.same);
 	insert_ids()->generated = s.sum.generated_id;
 	if (!code)

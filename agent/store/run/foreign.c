@@ -446,7 +446,7 @@ static bool checks_late(const struct foreign *f)
 static int complete(struct foreign *f, struct err *e)
 {
 	struct capture *k = &f->run->ns->capture;
-	struct tally tally = k->tally; /* it counts only the statement's own rows */
+	struct sql_effects tally = k->tally; /* it counts only the statement's own rows */
 	int code = 0;
 
 	while (!code && f->actions.len && !(code = capture_check(k, e)))

@@ -56,9 +56,9 @@ int nested_run(void *namespace, struct statement *st, struct nested_write *ret, 
 
 	const struct nested_mark mark = {capture_mark(k), foreign_mark(k->foreign),
 					 k->unchecked.len};
-	const struct tally outer = k->tally;
+	const struct sql_effects outer = k->tally;
 	int64_t last_rowid = sqlite3_last_insert_rowid(c->db);
-	k->tally = (struct tally){0};
+	k->tally = (struct sql_effects){0};
 	while ((ret->result = sqlite3_step(st->stmt)) == SQLITE_ROW)
 		;
 	if (ret->result != SQLITE_DONE) {

@@ -151,7 +151,7 @@ static int64_t behind(int64_t number, int64_t more)
 /* The last number that a statement has taken, if that is not the one of its last row; else 0. */
 static int64_t last_taken(const struct run *run, const struct statement *st)
 {
-	const struct tally *t = &run->ns->capture.tally;
+	const struct sql_effects *t = &run->ns->capture.tally;
 	bool left_out = t->changed || t->same || st->inserts_or_ignores;
 
 	if (run->each_row || (!left_out && (t->inserted < 2 || taken(t->inserted) == t->inserted)))
@@ -167,7 +167,7 @@ static int64_t last_taken(const struct run *run, const struct statement *st)
 static int skip_taken(struct run *run, const struct statement *st, int code, struct err *e)
 {
 	struct numbering *n = &run->ns->numbering;
-	const struct tally *t = &run->ns->capture.tally;
+	const struct sql_effects *t = &run->ns->capture.tally;
 
 	if (code && !met_key(run->refusal))
 		return code;

@@ -49,12 +49,12 @@ static int answer_again(struct store_request *r, const struct dedup_entry *k)
 
 	if (!record_answer_decode(slice_of(k->answer, k->answer_n), &a))
 		return r->status = err_set(&r->err, ERR_CORRUPT, "a stored response is damaged");
-	if (a.kind == RECORD_ANSWER_SUMS && a.changes == RECORD_CONFLICTED)
+	if (a.conflict_id)
 		return r->status =
 			       err_set(&r->err, ERR_REFUSED,
 				       "this request was queued at a replica, and conflicted when "
 				       "it was merged; see conflict %lld in system.conflicts",
-				       (long long)a.last_rowid);
+				       (long long)a.conflict_id);
 	buf_clear(&r->results);
 	if (a.kind == RECORD_ANSWER_RESULTS) {
 		buf_append(&r->results, a.results.p, a.results.n);

@@ -28,6 +28,7 @@
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/legacy.h"
+#include "common/proto/legacy_done.h"
 #include "common/proto/privileges.h"
 
 #include <stdlib.h>
@@ -258,7 +259,7 @@ static int write_once(struct run *run, struct statement *st, struct err *e)
 	uint32_t flags = run->r->sql->flags;
 	struct conform conform;
 
-	k->tally = (struct tally){0};
+	k->tally = (struct sql_effects){0};
 	if (flags & SQL_COUNT_CHANGED)
 		sqlite3_set_last_insert_rowid(run->c->db, 0);
 	conform_init(&conform);
@@ -292,10 +293,12 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 	k->mode = CAPTURE_OFF;
 	if (flags & SQL_COUNT_CHANGED) {
 		run->changed = tally_changes(&k->tally, st->is_insert, flags);
-		run->inserted = tally_id(&k->tally, run->inserted, flags);
+		run->inserted = legacy_done_pack(&k->tally, run->inserted, flags);
 		warned_tally(k->tally.inserted, k->tally.changed, k->tally.same);
 		insert_ids()->generated = k->tally.generated_id;
 	}
+	run->effects = k->tally;
+	run->effects.affected = run->changed;
 	return code;
 }
 
@@ -613,6 +616,25 @@ int run_sqlite(struct run *run, const struct sql_statement *q, struct err *e)
 	return code;
 }
 
+/* Runs a statement of the request, and adds its effects to its result if it has TRAIT_EFFECTS. */
+static int run_with_effects(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	struct sql_effects *x = &run->effects;
+	struct warned_mark earlier = warned_mark();
+
+	*x = (struct sql_effects){0};
+	int code = run_hooks.dispatch(run, q, e);
+	if (code || run->writes || brief(run) || !(q->descriptor.traits & TRAIT_EFFECTS))
+		return code;
+	x->given_id = insert_ids()->told;
+	x->has_given_id = insert_ids()->has_told;
+	x->warnings_n = warned_list(earlier, &x->warnings);
+	/* The reader of a result without effects would unpack its last_rowid. */
+	if (!sql_effects_are_empty(x) || run->inserted)
+		sql_effects_put(&run->r->results, x);
+	return 0;
+}
+
 static uint32_t time_limit_ms(const struct run *run)
 {
 	const struct store_request *r = run->r;
@@ -658,7 +680,7 @@ int run_request(struct run *run)
 	     i++) {
 		r->statement = i;
 		connection_start_clock(run->c);
-		code = run_hooks.dispatch(run, &q, e);
+		code = run_with_effects(run, &q, e);
 		if (!code)
 			code = renew_cache(run, e);
 	}

@@ -385,7 +385,7 @@ static void claim_offload(struct claim *k)
 static int after(struct claim *k, int status, bool has_rows, struct err *e)
 {
 	const struct footprint *f = k->footprint;
-	const struct tally *tally = &k->run->ns->capture.tally;
+	const struct sql_effects *tally = &k->run->ns->capture.tally;
 	bool skipped = footprint_may_have_skipped(f, k->run->descriptor.rows_n, k->run->changed);
 	bool writes = k->st->kind == STATEMENT_WRITE, refused = writes && (status || skipped);
 	struct err own;

@@ -184,7 +184,7 @@ static bool may_meet_primary(struct schema *s, uint64_t table, const struct writ
 static int find_for_update(struct duplicates *d, int constraint, uint64_t targets_n, struct err *e)
 {
 	struct run *run = d->run;
-	const struct tally *done = &run->ns->capture.tally;
+	const struct sql_effects *done = &run->ns->capture.tally;
 	uint64_t table = d->st->changes.tables[0];
 	struct write_set changes = {0};
 

@@ -3,6 +3,7 @@
 #include "common/client_json.h"
 #include "common/clock.h"
 #include "common/proto/incarnation.h"
+#include "common/proto/legacy_done.h"
 #include "common/proto/merge.h"
 #include "console/cli/cli.h"
 #include "console/cluster/settings.h"
@@ -38,7 +39,7 @@ static struct slice next_batch(struct rd r, size_t bytes_max, bool *ret_counts)
 }
 
 static int send_batch(struct caller *k, const struct queue_sending *s, struct slice batch,
-		      struct sql_result *ret_result, struct err *e)
+		      struct merge_result *ret_result, struct err *e)
 {
 	const struct value params[MERGE_PARAMS_MAX] = {
 		value_int(MERGE_QUEUE), value_int(s->contents->node),
@@ -59,7 +60,7 @@ static int send_batch(struct caller *k, const struct queue_sending *s, struct sl
 
 	buf_init(&body, SIZE_MAX);
 	int rc = client_wait(k, &r, &body, &answer, e);
-	if (rc == 0 && (!sql_first_result(&answer, ret_result) || ret_result->kind != SQL_DONE))
+	if (rc == 0 && !legacy_done_get_merge(&answer, ret_result))
 		rc = err_set(e, ERR_PROTOCOL, "the leader's response is malformed");
 	buf_done(&body);
 	return rc;
@@ -92,7 +93,7 @@ static int trust_or_refuse(struct cli *cli, struct queue_sending *s, struct err 
 /* Only the leader knows whether the namespace was restored. An empty batch changes nothing. */
 static int check_restored(struct cli *cli, struct queue_sending *s, struct err *e)
 {
-	struct sql_result result;
+	struct merge_result result;
 	struct caller *k;
 
 	if (caller_new(&k, cli->client, e))
@@ -142,7 +143,7 @@ static int send_with(struct caller *k, struct queue_sending *s, struct err *e)
 	struct queued t = {0};
 
 	while (rd_left(&rest)) {
-		struct sql_result result = {0};
+		struct merge_result result = {0};
 		bool counts = false;
 		if (cli_interrupted())
 			return err_set(e, ERR_CLOSED, "interrupted");
@@ -152,17 +153,17 @@ static int send_with(struct caller *k, struct queue_sending *s, struct err *e)
 			continue;
 		if (rc)
 			return rc;
-		uint64_t n = 0, merged = (uint64_t)result.last_rowid >> MERGE_COUNT_BITS;
-		while (t.number < (uint64_t)result.changes && queued_next(&rest, &t))
+		uint64_t n = 0;
+		while (t.number < result.position && queued_next(&rest, &t))
 			n++;
 		if (n == 0)
 			return err_set(e, ERR_REFUSED,
 				       "the namespace was replaced during the merge");
 		if (!counts)
 			continue;
-		s->listed += (uint32_t)result.last_rowid;
-		s->applied += merged - (uint32_t)result.last_rowid;
-		s->merged_before += n - merged;
+		s->listed += result.listed;
+		s->applied += result.merged - result.listed;
+		s->merged_before += n - result.merged;
 	}
 	return 0;
 }

@@ -83,7 +83,7 @@ class Client:
         self.socket = socket.create_connection(('127.0.0.1', port), timeout=120)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile('rb')
-        self.insert_id = 0  # of the last OK packet
+        self.insert_id, self.info = 0, ''  # of the last OK packet
         greeting = self.receive().partition(b'\0')[2]
         proof = scramble(password, greeting[4:12] + greeting[31:43])
         method = b'mysql_native_password' if password else b'caching_sha2_password'
@@ -119,6 +119,7 @@ class Client:
         if first[0] == 0:
             packet = Packet(first[1:])
             changed, self.insert_id = packet.length(), packet.length()
+            self.info = packet.data[packet.at + 5:].decode(errors='replace')  # after status, warnings, length
             return Result(0, [(str(changed),)])
         columns = [struct.unpack('<BH', data[-6:-3]) for data in self.until_end()]
         rows = []

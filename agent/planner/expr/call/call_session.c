@@ -64,7 +64,7 @@ static struct typed given_id(struct emit *m, const struct ast *x)
 		t.not_null = assigned.not_null;
 		return typed_with(t, assigned.term);
 	}
-	m->d->ids = IDS_TOLD;
+	m->d->gives_id = true;
 	return VALUE(m, t, "my_last_id(%)", convert_from_bytes(m, resolve_value(m, x->first)));
 }
 
