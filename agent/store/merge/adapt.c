@@ -6,34 +6,35 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/program.h"
 #include "common/array.h"
+#include "common/mysql/row_conversion.h"
 
 enum { BEFORE, AFTER, SIDES };
 
-struct cell {
-	struct slice name;
-	uint32_t format;
-	struct value values[SIDES];
-	sqlite3_value *owned[SIDES];
+/* What the merge knows about a slot of the conversion. */
+struct queued_column {
 	bool is_key, is_assigned;
-	bool is_default;		    /* of a new column, and not written by the client */
-	const struct table_change *changed; /* the last schema change applied to this cell */
+	uint32_t failed_format; /* with FORMAT_UNCONVERTED, if a step has failed; or 0 */
 };
 
-struct conversion {
+struct compiled_query {
 	const uint8_t *query; /* in the log */
 	sqlite3_stmt *stmt;
 };
 
 struct adapting {
 	struct targets *all;
-	struct conversion *conversions;
-	size_t conversions_n;
+	struct compiled_query *queries;
+	size_t queries_n;
 	bool converts;
+	struct buf heading, previous;
 	/* The current change. */
 	bool has[SIDES], has_marks;
-	struct cell *cells;
-	size_t cells_n;
-	struct buf heading, previous;
+	struct row_conversion plan;
+	uint32_t queued_n; /* slots that the client has written; the others were added */
+	struct queued_column *columns;
+	struct conversion_cell *cells; /* a row for each side */
+	sqlite3_value **results;       /* that the cells point into */
+	size_t results_n;
 };
 
 static int no_memory(struct err *e)
@@ -64,46 +65,39 @@ static int prepare(struct adapting *a, struct slice query, sqlite3_stmt **ret_st
 {
 	size_t i = 0;
 
-	while (i < a->conversions_n && a->conversions[i].query != query.p)
+	while (i < a->queries_n && a->queries[i].query != query.p)
 		i++;
-	if (i == a->conversions_n) {
-		if (!ARRAY_GROW(a->conversions, i))
+	if (i == a->queries_n) {
+		if (!ARRAY_GROW(a->queries, i))
 			return no_memory(e);
-		a->conversions[i].query = query.p;
-		if (compile(&a->all->ns->connection, query, &a->conversions[i].stmt, e))
+		a->queries[i].query = query.p;
+		if (compile(&a->all->ns->connection, query, &a->queries[i].stmt, e))
 			return e->code;
-		a->conversions_n++;
+		a->queries_n++;
 	}
-	*ret_stmt = a->conversions[i].stmt;
+	*ret_stmt = a->queries[i].stmt;
 	return 0;
 }
 
-static struct value new_value(const struct adapting *a, struct slice column)
-{
-	for (const struct cell *x = a->cells; x < a->cells + a->cells_n; x++)
-		if (x->format != FORMAT_DROPPED && slice_eq_nocase(x->name, column))
-			return x->values[AFTER];
-	return value_null();
-}
-
-static int evaluate(struct adapting *a, const struct column_change *c, struct value v,
-		    sqlite3_value **ret_value, struct err *e)
+/* Appends the query's value to a->results. */
+static int run_query(struct adapting *a, const struct conversion_step *step,
+		     const struct value *params, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
-	struct rd inputs = rd_of(c->inputs);
-	int code = prepare(a, c->query, &stmt, e);
+	int code = prepare(a, step->change.query, &stmt, e);
 
 	if (code)
 		return code;
-	for (int i = 1; i <= sqlite3_bind_parameter_count(stmt); i++) {
-		struct value input = c->inputs.n ? new_value(a, rd_bytes(&inputs)) : v;
-		if (connection_bind(stmt, i, &input))
+	if (!ARRAY_GROW(a->results, a->results_n))
+		return no_memory(e);
+	for (int i = 0; i < sqlite3_bind_parameter_count(stmt) && i < (int)step->inputs_n; i++)
+		if (connection_bind(stmt, i + 1, &params[i]))
 			return no_memory(e);
-	}
-	zones_begin(c->query, ZONES_WRITE);
+	zones_begin(step->change.query, ZONES_WRITE);
 	code = own_sql_step(&a->all->ns->connection, stmt, e);
 	if (code >= 0)
-		code = (*ret_value = sqlite3_value_dup(sqlite3_column_value(stmt, 0)))
+		code = (a->results[a->results_n++] =
+				sqlite3_value_dup(sqlite3_column_value(stmt, 0)))
 			       ? 0
 			       : no_memory(e);
 	sqlite3_reset(stmt);
@@ -123,80 +117,51 @@ static bool is_rounded(const struct column_change *c, struct value from, struct 
 	return from.type == VALUE_TEXT && to.type == VALUE_TEXT && to.s.n < from.s.n;
 }
 
-/* Converts both values or neither. */
-static int convert(struct adapting *a, struct cell *x, const struct column_change *c, struct err *e)
+/* Converts both values of a change or neither. */
+static int evaluate(void *ctx, const struct conversion_step *step, const struct value *params,
+		    struct conversion_cell *const *cells, size_t n, struct err *e)
 {
-	sqlite3_value *results[SIDES] = {0};
+	struct adapting *a = ctx;
+	struct queued_column *column = &a->columns[step->slot];
+	size_t first = a->results_n;
 	int code = a->converts ? 0 : ERR_LIMIT;
 
-	for (int i = 0; i < SIDES && !code; i++)
-		if (a->has[i])
-			code = evaluate(a, c, x->values[i], &results[i], e);
-	if (!code && a->has[BEFORE] &&
-	    is_rounded(c, x->values[BEFORE], value_of_sqlite(results[BEFORE])))
-		x->is_key = false;
-	for (int i = 0; i < SIDES; i++) {
-		sqlite3_value_free(code ? results[i] : x->owned[i]);
-		if (!code && a->has[i])
-			x->values[i] = value_of_sqlite(x->owned[i] = results[i]);
-	}
-	x->format = code ? c->from_format | FORMAT_UNCONVERTED : c->to_format;
+	for (size_t i = 0; i < n && !code; i++)
+		code = run_query(a, step, params + i * step->inputs_n, e);
+	if (code)
+		column->failed_format = step->change.from_format | FORMAT_UNCONVERTED;
+	else if (a->has[BEFORE] &&
+		 is_rounded(&step->change, cells[0]->value, value_of_sqlite(a->results[first])))
+		column->is_key = false;
+	for (size_t i = 0; i < n; i++)
+		if (!(cells[i]->unfit = code != 0))
+			cells[i]->value = value_of_sqlite(a->results[first + i]);
 	return code == ERR_SQL || code == ERR_LIMIT || code == ERR_UNSUPPORTED ? 0 : code;
 }
 
-static int change_cell(struct adapting *a, struct cell *x, const struct column_change *c,
-		       struct err *e)
+static struct conversion_cell *cell_at(const struct adapting *a, int side, uint32_t slot)
 {
-	int code = 0;
-
-	if (x->format & FORMAT_UNCONVERTED || !column_formats_match(x->format, c->from_format))
-		x->format |= FORMAT_UNCONVERTED;
-	else if (c->query.n)
-		code = convert(a, x, c, e);
-	else if (c->to_format != FORMAT_UNKNOWN || slice_eq(c->from, c->to))
-		/* Keeps the format after SQLite's RENAME COLUMN, which gives none. */
-		x->format = c->to_format;
-	if (c->to.n)
-		x->name = c->to;
-	else
-		x->format = FORMAT_DROPPED;
-	return code;
+	return &a->cells[side * a->plan.slots_n + slot];
 }
 
-static int add_cell(struct adapting *a, struct cell x, struct err *e)
+static uint32_t format_of(const struct adapting *a, uint32_t i)
 {
-	if (!ARRAY_GROW(a->cells, a->cells_n))
-		return no_memory(e);
-	a->cells[a->cells_n++] = x;
-	return 0;
-}
+	uint32_t format = a->plan.slots[i].format, failed = a->columns[i].failed_format;
 
-static int change_row(struct adapting *a, const struct table_change *t, struct err *e)
-{
-	struct column_change c;
-	int code = 0;
-
-	for (struct rd r = t->columns; !code && column_change_next(&r, &c);) {
-		if (!c.from.n && !a->has[BEFORE] && a->converts)
-			code = add_cell(a, (struct cell){.name = c.from, .is_default = true}, e);
-		for (size_t i = 0; i < a->cells_n && !code; i++) {
-			struct cell *x = &a->cells[i];
-			if (x->changed == t || x->format == FORMAT_DROPPED ||
-			    !slice_eq_nocase(x->name, c.from))
-				continue;
-			x->changed = t;
-			code = change_cell(a, x, &c, e);
-		}
-	}
-	return code;
+	return failed && format != FORMAT_DROPPED ? failed : format;
 }
 
 /* Without conversions all rows keep their columns, so that they still share their headings. */
-static bool is_kept(const struct adapting *a, const struct cell *x)
+static bool is_kept(const struct adapting *a, uint32_t i)
 {
-	return x->format != FORMAT_DROPPED || !a->converts || (x->is_key && a->has[BEFORE]) ||
-	       (a->has[AFTER] && !x->is_default &&
-		!value_eq(&x->values[BEFORE], &x->values[AFTER]));
+	const struct conversion_slot *slot = &a->plan.slots[i];
+
+	if (i >= a->queued_n)
+		return a->converts && !a->has[BEFORE] && slot->format != FORMAT_DROPPED;
+	return slot->format != FORMAT_DROPPED || !a->converts ||
+	       (a->columns[i].is_key && a->has[BEFORE]) ||
+	       (a->has[AFTER] && !slot->discarded &&
+		!value_eq(&cell_at(a, BEFORE, i)->value, &cell_at(a, AFTER, i)->value));
 }
 
 static void put_heading(struct adapting *a, struct slice table, struct buf *out)
@@ -205,21 +170,22 @@ static void put_heading(struct adapting *a, struct slice table, struct buf *out)
 	size_t n = 0;
 
 	buf_clear(&heading);
-	for (size_t i = 0; i < a->cells_n; i++)
-		n += is_kept(a, &a->cells[i]);
+	for (uint32_t i = 0; i < a->plan.slots_n; i++)
+		n += is_kept(a, i);
 	wire_bytes(&heading, table);
 	wire_varint(&heading, n);
-	for (size_t i = 0; i < a->cells_n; i++)
-		if (is_kept(a, &a->cells[i]))
-			wire_bytes(&heading, a->cells[i].name);
+	for (uint32_t i = 0; i < a->plan.slots_n; i++)
+		if (is_kept(a, i))
+			wire_bytes(&heading, a->plan.slots[i].name);
 	wire_varint(&heading, a->all->log.last_us);
-	for (size_t i = 0; i < a->cells_n; i++)
-		if (is_kept(a, &a->cells[i]))
-			wire_varint(&heading, a->cells[i].format);
-	for (size_t i = 0; a->has_marks && i < a->cells_n; i++)
-		if (is_kept(a, &a->cells[i]))
-			wire_u8(&heading, (a->cells[i].is_key ? COLUMN_KEY : 0) |
-						  (a->cells[i].is_assigned ? COLUMN_ASSIGNED : 0));
+	for (uint32_t i = 0; i < a->plan.slots_n; i++)
+		if (is_kept(a, i))
+			wire_varint(&heading, format_of(a, i));
+	for (uint32_t i = 0; a->has_marks && i < a->plan.slots_n; i++)
+		if (is_kept(a, i))
+			wire_u8(&heading,
+				(a->columns[i].is_key ? COLUMN_KEY : 0) |
+					(a->columns[i].is_assigned ? COLUMN_ASSIGNED : 0));
 
 	bool repeats = out->len && slice_eq(buf_slice(&heading), buf_slice(&a->heading));
 	wire_u8(out, !a->has[BEFORE] ? ROW_INSERT : a->has[AFTER] ? ROW_UPDATE : ROW_DELETE);
@@ -229,38 +195,61 @@ static void put_heading(struct adapting *a, struct slice table, struct buf *out)
 	a->heading = heading;
 }
 
+/* Plans the change's conversion, and fills the cells. */
+static int load(struct adapting *a, struct row_change change, struct schema_walk *w, struct err *e)
+{
+	struct rd sides[SIDES] = {change.before, change.after};
+	int code = 0;
+
+	a->has[BEFORE] = change.operation != ROW_INSERT;
+	a->has[AFTER] = change.operation != ROW_DELETE;
+	a->has_marks = change.marks.n > 0;
+	a->queued_n = change.columns_n;
+	for (uint32_t i = 0; i < change.columns_n && !code; i++)
+		code = row_conversion_add(&a->plan, rd_bytes(&change.names),
+					  (uint32_t)rd_varint(&change.formats), e);
+	for (const struct table_change *t; !code && (t = schema_walk_next(w));)
+		code = row_conversion_follow(&a->plan, t, e);
+	a->columns = calloc(a->plan.slots_n + 1, sizeof *a->columns);
+	a->cells = calloc(a->plan.slots_n + 1, SIDES * sizeof *a->cells);
+	if (code || !a->columns || !a->cells)
+		return no_memory(e);
+	for (uint32_t i = 0; i < change.columns_n; i++) {
+		a->columns[i].is_key = a->has_marks && change.marks.p[i] & COLUMN_KEY;
+		a->columns[i].is_assigned = a->has_marks && change.marks.p[i] & COLUMN_ASSIGNED;
+		for (int side = 0; side < SIDES; side++)
+			if ((cell_at(a, side, i)->known = a->has[side]))
+				cell_at(a, side, i)->value = value_get(&sides[side]);
+	}
+	return 0;
+}
+
 static int adapt_change(struct adapting *a, struct row_change change, uint64_t base_us,
 			struct buf *out, struct err *e)
 {
 	struct schema_walk w =
 		schema_log_after(&a->all->log, change.table,
 				 change.schema_us > base_us ? change.schema_us : base_us);
-	int code = 0;
+	bool inserts = change.operation == ROW_INSERT;
+	int code = load(a, change, &w, e);
 
-	a->has[BEFORE] = change.operation != ROW_INSERT;
-	a->has[AFTER] = change.operation != ROW_DELETE;
-	a->has_marks = change.marks.n > 0;
-	a->cells_n = 0;
-	for (uint32_t i = 0; i < change.columns_n && !code; i++) {
-		const struct cell x = {
-			.name = rd_bytes(&change.names),
-			.format = (uint32_t)rd_varint(&change.formats),
-			.is_key = a->has_marks && change.marks.p[i] & COLUMN_KEY,
-			.is_assigned = a->has_marks && change.marks.p[i] & COLUMN_ASSIGNED,
-			.values = {a->has[BEFORE] ? value_get(&change.before) : value_null(),
-				   a->has[AFTER] ? value_get(&change.after) : value_null()}};
-		code = add_cell(a, x, e);
-	}
-	for (const struct table_change *t; !code && (t = schema_walk_next(&w));)
-		code = change_row(a, t, e);
-
-	put_heading(a, w.table, out);
-	for (int side = 0; side < SIDES; side++)
-		for (size_t i = 0; a->has[side] && i < a->cells_n; i++)
-			if (is_kept(a, &a->cells[i]))
-				value_put(out, &a->cells[i].values[side]);
-	for (size_t i = 0; i < SIDES * a->cells_n; i++)
-		sqlite3_value_free(a->cells[i / SIDES].owned[i % SIDES]);
+	/* Only an inserted row gets the values of added columns. */
+	if (!code)
+		code = row_conversion_run(&a->plan, cell_at(a, inserts ? AFTER : BEFORE, 0),
+					  inserts ? 1 : SIDES, inserts, evaluate, a, e);
+	if (!code)
+		put_heading(a, w.table, out);
+	for (int side = 0; !code && side < SIDES; side++)
+		for (uint32_t i = 0; a->has[side] && i < a->plan.slots_n; i++)
+			if (is_kept(a, i))
+				value_put(out, &cell_at(a, side, i)->value);
+	while (a->results_n)
+		sqlite3_value_free(a->results[--a->results_n]);
+	free(a->columns);
+	free(a->cells);
+	a->columns = NULL;
+	a->cells = NULL;
+	row_conversion_done(&a->plan);
 	return code;
 }
 
@@ -306,10 +295,10 @@ static int adapting_init(struct adapting *a, struct targets *all, struct err *e)
 
 static void adapting_done(struct adapting *a)
 {
-	for (size_t i = 0; i < a->conversions_n; i++)
-		sqlite3_finalize(a->conversions[i].stmt);
-	free(a->conversions);
-	free(a->cells);
+	for (size_t i = 0; i < a->queries_n; i++)
+		sqlite3_finalize(a->queries[i].stmt);
+	free(a->queries);
+	free(a->results);
 	buf_done(&a->heading);
 	buf_done(&a->previous);
 }

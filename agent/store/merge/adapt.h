@@ -1,5 +1,6 @@
-/* Brings queued changes to the current schema, by repeating on their rows what each schema change
- * since then has done to the stored ones (schema_log.h). The resolver sees only current names.
+/* Brings queued changes to the current schema, by converting their rows
+ * (common/mysql/row_conversion.h) with the changes in schema_log.h. The resolver sees only current
+ * names.
  *
  * It rejects nothing. A written value whose column is gone, or that cannot be converted, stays as
  * it is with FORMAT_DROPPED or FORMAT_UNCONVERTED. The resolver then rejects it, the conflict

@@ -2,8 +2,9 @@
 
 #define TIMEOUT_MS 60000
 
-int ask_rows(struct caller *k, const char *namespace, const struct client_statement *statement,
-	     struct buf *body, struct sql_result *ret_rows, struct err *e)
+int ask_statements(struct caller *k, const char *namespace,
+		   const struct client_statement *statements, size_t n, struct buf *body,
+		   struct sql_answer *ret_answer, struct err *e)
 {
 	const struct client_request r = {
 		.namespace = namespace,
@@ -11,13 +12,20 @@ int ask_rows(struct caller *k, const char *namespace, const struct client_statem
 		.level = SQL_LINEARIZABLE,
 		.timeout_ms = TIMEOUT_MS,
 		.max_rows = SQL_ALL_ROWS,
-		.statements = statement,
-		.statements_n = 1,
+		.statements = statements,
+		.statements_n = n,
 	};
-	struct sql_answer answer;
 
 	buf_clear(body);
-	int rc = client_wait(k, &r, body, &answer, e);
+	return client_wait(k, &r, body, ret_answer, e);
+}
+
+int ask_rows(struct caller *k, const char *namespace, const struct client_statement *statement,
+	     struct buf *body, struct sql_result *ret_rows, struct err *e)
+{
+	struct sql_answer answer;
+	int rc = ask_statements(k, namespace, statement, 1, body, &answer, e);
+
 	if (rc)
 		return rc;
 	if (!sql_first_rows(&answer, ret_rows))

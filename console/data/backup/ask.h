@@ -1,4 +1,4 @@
-/* Reads the rows of one statement from the leader, so that they are up to date.
+/* Reads rows from the leader, so that they are up to date.
  *
  * Threads: each caller is used by one thread.
  */
@@ -10,5 +10,9 @@
 /* The caller initialises and frees `body`, which is cleared first. *ret_rows points into it. */
 int ask_rows(struct caller *k, const char *namespace, const struct client_statement *statement,
 	     struct buf *body, struct sql_result *ret_rows, struct err *e);
+/* The same for several statements in one request. */
+int ask_statements(struct caller *k, const char *namespace,
+		   const struct client_statement *statements, size_t n, struct buf *body,
+		   struct sql_answer *ret_answer, struct err *e);
 
 #endif

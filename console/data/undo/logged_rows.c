@@ -2,6 +2,9 @@
 
 #include <stdlib.h>
 
+/* The two rows of a change. */
+enum side { BEFORE, WRITTEN, SIDES };
+
 static int no_memory(struct err *e)
 {
 	return err_set(e, ERR_NOMEM, "no memory for a table's definition");
@@ -34,71 +37,85 @@ static bool keeps_identity(const struct undo_table *t, const struct record_table
 	if (logged->keys_n)
 		return same;
 	return same &&
-	       (t->width > t->declared_n ? !t->shape.renumbers
+	       (t->width > t->declared_n ? !t->conversion.plan.renumbers
 					 : t->identity.columns[0] == t->places[logged->columns_n]);
 }
 
 /* Adds the columns that no event explains, and gives those without a value their default. */
 static int add_defaults(struct undo_table *t, uint32_t logged_n, struct err *e)
 {
+	struct row_conversion *plan = &t->conversion.plan;
+
 	for (uint32_t column = 0; column < t->declared_n; column++) {
 		const struct undo_column *c = &t->columns[column];
 		uint32_t slot = 0;
-		while (slot < t->shape.n && t->places[slot] != column)
+		while (slot < plan->slots_n && t->places[slot] != column)
 			slot++;
 		if (slot < logged_n || !c->default_query || c->kind > UNDO_COLUMN_TIMESTAMP)
 			continue;
-		if (slot == t->shape.n && undo_shape_add(&t->shape, slice_str(c->name), e))
+		if (slot == plan->slots_n &&
+		    row_conversion_add(plan, slice_str(c->name), FORMAT_UNKNOWN, e))
 			return e->code;
 		t->places[slot] = column;
-		if (undo_shape_fill(&t->shape, slot, slice_str(c->default_query), e))
+		if (row_conversion_fill(plan, slot, slice_str(c->default_query), e))
 			return e->code;
 	}
 	return 0;
 }
 
 /* The rowid's slot follows those of the columns. */
-static int make_shape(struct undo_table *t, struct undo_walk walk, struct err *e)
+static int make_conversion(struct undo_table *t, struct undo_walk walk, struct err *e)
 {
+	struct row_conversion *plan = &t->conversion.plan;
 	struct record_table logged;
 	int rc = 0;
 
 	if (!buf_ok(&t->definition) || !record_table_decode(buf_slice(&t->definition), &logged))
 		return no_memory(e);
 	for (uint32_t i = 0; i <= logged.columns_n && !rc; i++)
-		rc = undo_shape_add(
-			&t->shape,
-			i < logged.columns_n ? rd_bytes(&logged.columns) : logged.rowid_name, e);
-	if (rc || undo_shape_follow(&t->shape, walk, e))
-		return e->code;
-	if (!(t->places = calloc(t->shape.n + t->width, sizeof *t->places)))
+		rc = row_conversion_add(
+			plan, i < logged.columns_n ? rd_bytes(&logged.columns) : logged.rowid_name,
+			FORMAT_UNKNOWN, e);
+	for (const struct table_change *change; !rc && (change = undo_walk_next(&walk));)
+		rc = row_conversion_follow(plan, change, e);
+	if (rc)
+		return rc;
+	t->cells = calloc(SIDES * ((size_t)plan->slots_n + t->width), sizeof *t->cells);
+	if (!t->cells || !(t->places = calloc(plan->slots_n + t->width, sizeof *t->places)))
 		return no_memory(e);
-	for (uint32_t i = 0; i < t->shape.n; i++) {
-		uint32_t column = undo_table_column(t, t->shape.slots[i].name);
-		bool exists = !t->shape.slots[i].gone && column < t->declared_n;
+	for (uint32_t i = 0; i < plan->slots_n; i++) {
+		uint32_t column = undo_table_column(t, plan->slots[i].name);
+		bool exists = plan->slots[i].format != FORMAT_DROPPED && column < t->declared_n;
 		t->places[i] = exists ? column : UNDO_NO_COLUMN;
 	}
 	return add_defaults(t, logged.columns_n + 1, e);
 }
 
-static int find_shape(struct undo_table *t, const struct record_table *logged,
-		      struct undo_walk walk, struct err *e)
+static int find_conversion(struct undo_table *t, const struct record_table *logged,
+			   struct undo_walk walk, struct err *e)
 {
-	if (t->places && t->shape_from == walk.next &&
+	if (t->places && t->first_event == walk.next &&
 	    slice_eq(buf_slice(&t->definition), logged->definition))
 		return 0;
-	undo_shape_done(&t->shape);
+	leader_conversion_done(&t->conversion);
 	free(t->places);
+	free(t->cells);
 	t->places = NULL;
-	t->shape_from = walk.next;
+	t->cells = NULL;
+	t->first_event = walk.next;
 	buf_clear(&t->definition);
 	buf_append(&t->definition, logged->definition.p, logged->definition.n);
-	return make_shape(t, walk, e);
+	return make_conversion(t, walk, e);
 }
 
-static void set(struct undo_table *t, enum undo_side side, uint32_t slot, struct value v)
+static struct conversion_cell *cell_at(const struct undo_table *t, enum side side, uint32_t slot)
 {
-	t->shape.slots[slot].cells[side] = (struct undo_cell){true, v};
+	return &t->cells[side * t->conversion.plan.slots_n + slot];
+}
+
+static void set(struct undo_table *t, enum side side, uint32_t slot, struct value v)
+{
+	*cell_at(t, side, slot) = (struct conversion_cell){.value = v, .known = true};
 }
 
 static int fill_slots(struct undo_table *t, const struct change_line *l, unsigned reading,
@@ -106,26 +123,25 @@ static int fill_slots(struct undo_table *t, const struct change_line *l, unsigne
 {
 	const struct record *r = l->record;
 	uint32_t n = r->table->columns_n;
+	struct row_conversion *plan = &t->conversion.plan;
 	struct record_old old = {0};
 	struct record_value v;
 
-	for (uint32_t i = 0; i < t->shape.n; i++) {
-		struct undo_slot *slot = &t->shape.slots[i];
-		memset(slot->cells, 0, sizeof slot->cells);
-		slot->skipped = !(reading & UNDO_READ_VALUES) && !is_in_key(t, t->places[i]);
-	}
+	memset(t->cells, 0, sizeof *t->cells * SIDES * plan->slots_n);
+	for (uint32_t i = 0; i < plan->slots_n; i++)
+		plan->slots[i].skipped =
+			!(reading & UNDO_READ_VALUES) && !is_in_key(t, t->places[i]);
 	if (r->table->rowid_name.n)
-		set(t, r->kind == RECORD_INSERT ? UNDO_WRITTEN : UNDO_BEFORE, n,
-		    value_int(r->rowid));
+		set(t, r->kind == RECORD_INSERT ? WRITTEN : BEFORE, n, value_int(r->rowid));
 	if (r->kind == RECORD_UPDATE && r->new_rowid != r->rowid)
-		set(t, UNDO_WRITTEN, n, value_int(r->new_rowid));
+		set(t, WRITTEN, n, value_int(r->new_rowid));
 	for (size_t i = 0; i < l->values_n; i++)
-		set(t, l->values[i].key ? UNDO_BEFORE : UNDO_WRITTEN, l->values[i].column,
+		set(t, l->values[i].key ? BEFORE : WRITTEN, l->values[i].column,
 		    l->values[i].value);
 	for (uint32_t i = 0; l->before && i < n; i++)
-		set(t, UNDO_BEFORE, i, l->before[i]);
+		set(t, BEFORE, i, l->before[i]);
 	while (r->old.p && reading & UNDO_READ_OLD && record_old_next(&old, r, &v))
-		set(t, UNDO_BEFORE, v.column, v.value);
+		set(t, BEFORE, v.column, v.value);
 	return rd_ok(&old.rd) ? 0 : err_set(e, ERR_PROTOCOL, "a row's old values are malformed");
 }
 
@@ -141,13 +157,13 @@ static void note_dropped(struct undo_table *t, struct slice name)
  * fits their type. Only columns that the undo would have to write are considered. */
 static void note_losses(struct undo_table *t, const struct record *r)
 {
-	for (uint32_t i = 0; r->kind != RECORD_INSERT && i < t->shape.n; i++) {
-		const struct undo_slot *slot = &t->shape.slots[i];
-		if (r->kind == RECORD_UPDATE && !slot->cells[UNDO_WRITTEN].known)
+	for (uint32_t i = 0; r->kind != RECORD_INSERT && i < t->conversion.plan.slots_n; i++) {
+		const struct conversion_slot *slot = &t->conversion.plan.slots[i];
+		if (r->kind == RECORD_UPDATE && !cell_at(t, WRITTEN, i)->known)
 			continue;
-		if (slot->gone && !slot->discarded && i <= r->table->columns_n)
+		if (slot->format == FORMAT_DROPPED && !slot->discarded && i <= r->table->columns_n)
 			note_dropped(t, slot->name);
-		else if (slot->unfit && t->places[i] != UNDO_NO_COLUMN)
+		else if (cell_at(t, BEFORE, i)->unfit && t->places[i] != UNDO_NO_COLUMN)
 			t->unfit = t->columns[t->places[i]].name;
 	}
 }
@@ -164,17 +180,28 @@ static void limit_content(struct undo_table *t, uint32_t logged_n)
 	t->content.n = n;
 }
 
-static int convert(struct undo_table *t, enum undo_side side, bool fills, struct undo_cell *row,
-		   uint32_t rowid_slot, struct err *e)
+static struct undo_cell known_value(const struct conversion_cell *cell)
 {
-	memset(row, 0, t->width * sizeof *row);
-	if (t->width > t->declared_n)
-		row[t->declared_n] = t->shape.slots[rowid_slot].cells[side];
-	if (undo_shape_convert(&t->shape, side, fills, t->all->caller, t->all->namespace, e))
+	return (struct undo_cell){cell->known, cell->value};
+}
+
+/* With `fills`, the row before the change also gets the values of added columns. */
+static int convert(struct undo_table *t, bool fills, uint32_t rowid_slot, struct err *e)
+{
+	struct undo_cell *const rows[SIDES] = {t->before, t->written};
+
+	for (enum side side = 0; side < SIDES; side++) {
+		memset(rows[side], 0, t->width * sizeof *rows[side]);
+		if (t->width > t->declared_n)
+			rows[side][t->declared_n] = known_value(cell_at(t, side, rowid_slot));
+	}
+	if (leader_conversion_run(&t->conversion, t->all->caller, t->all->namespace, t->cells,
+				  SIDES, fills, e))
 		return e->code;
-	for (uint32_t i = 0; i < t->shape.n; i++)
-		if (t->places[i] != UNDO_NO_COLUMN)
-			row[t->places[i]] = t->shape.slots[i].cells[side];
+	for (enum side side = 0; side < SIDES; side++)
+		for (uint32_t i = 0; i < t->conversion.plan.slots_n; i++)
+			if (t->places[i] != UNDO_NO_COLUMN)
+				rows[side][t->places[i]] = known_value(cell_at(t, side, i));
 	return 0;
 }
 
@@ -185,7 +212,7 @@ int logged_rows_read(struct undo_table *t, const struct change_line *l, struct u
 	uint32_t n = r->table->columns_n;
 	bool original = reading & UNDO_READ_ORIGINAL, first = !t->places;
 
-	if (find_shape(t, r->table, walk, e))
+	if (find_conversion(t, r->table, walk, e))
 		return e->code;
 	if (t->changed && !keeps_identity(t, r->table))
 		return err_set(
@@ -196,8 +223,7 @@ int logged_rows_read(struct undo_table *t, const struct change_line *l, struct u
 			t->name);
 	if (original && first)
 		limit_content(t, n + 1);
-	if (fill_slots(t, l, reading, e) || convert(t, UNDO_WRITTEN, false, t->written, n, e) ||
-	    convert(t, UNDO_BEFORE, original && r->kind == RECORD_DELETE, t->before, n, e))
+	if (fill_slots(t, l, reading, e) || convert(t, original && r->kind == RECORD_DELETE, n, e))
 		return e->code;
 	t->unfit = NULL;
 	if (original)

@@ -41,7 +41,7 @@ static void free_table(struct undo_table *t)
 		free(t->columns[i].type);
 		free(t->columns[i].default_query);
 	}
-	undo_shape_done(&t->shape);
+	leader_conversion_done(&t->conversion);
 	buf_done(&t->dropped);
 	free(t->logged_name);
 	keys_free(t->foreign, t->foreign_n);
@@ -54,6 +54,7 @@ static void free_table(struct undo_table *t)
 	free(t->columns);
 	free(t->before);
 	free(t->places);
+	free(t->cells);
 	free(t->name);
 	free(t);
 }

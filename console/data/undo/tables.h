@@ -6,7 +6,9 @@
 #ifndef DROVER_CONSOLE_DATA_UNDO_TABLES_H
 #define DROVER_CONSOLE_DATA_UNDO_TABLES_H
 
-#include "console/data/undo/shape.h"
+#include "common/proto/undo.h"
+#include "console/data/backup/leader_conversion.h"
+#include "console/data/undo/history.h"
 
 #define UNDO_NO_COLUMN UINT32_MAX
 
@@ -55,12 +57,13 @@ struct undo_table {
 	/* From undo_plan_cells(). */
 	struct undo_cell *old, *new;
 	struct undo_cell *scratch;
-	/* For logged_rows.c: the last definition from the log, the first event after it, and the
-	 * column of each slot of its shape. */
+	/* For logged_rows.c: the last definition from the log, the first event after it, the
+	 * conversion from there, the column of each of its slots, and the two rows of a change. */
 	struct buf definition;
-	size_t shape_from;
-	struct undo_shape shape;
+	size_t first_event;
+	struct leader_conversion conversion;
 	uint32_t *places;
+	struct conversion_cell *cells;
 };
 
 struct undo_tables {

@@ -319,7 +319,7 @@ static int take_row(struct later *c, struct err *e)
 		rc = undo_plan_find(u->plan, t, undo_key_encode(&t->identity, t->before, &u->key),
 				    &row, e);
 	/* Few later rows matter beyond their keys, and a conversion takes a round trip. */
-	if ((rc == 1 || (!rc && c->undoes)) && t->shape.steps_n &&
+	if ((rc == 1 || (!rc && c->undoes)) && t->conversion.plan.steps_n &&
 	    logged_rows_read(t, c->line, c->walk, UNDO_READ_OLD | UNDO_READ_VALUES, e))
 		return e->code;
 	if (rc == 1)
