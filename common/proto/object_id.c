@@ -1,5 +1,7 @@
 #include "common/proto/object_id.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <xxhash.h>
 
 int64_t object_key(int64_t table, struct slice name)
@@ -11,4 +13,12 @@ int64_t object_key(int64_t table, struct slice name)
 		hash = XXH64(&c, 1, hash);
 	}
 	return OBJECT_KEY_MIN | (int64_t)(hash >> 3);
+}
+
+int64_t object_version_key(int64_t table, int64_t version)
+{
+	char digits[24];
+
+	snprintf(digits, sizeof digits, "%" PRId64, version);
+	return object_key(~table, slice_str(digits));
 }

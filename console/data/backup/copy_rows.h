@@ -11,11 +11,15 @@
  * to is missing or another row has their unique value. A copy can therefore be repeated safely,
  * and continued after an interruption. Triggers do not run for these rows unless the caller asks
  * for it: each request drops the triggers and creates them again, so other clients never see them
- * missing. Triggers that only maintain a full-text or other virtual table always run.
+ * missing. Triggers that only maintain a full-text or other virtual table always run, and so do
+ * those with which the leader checks a MySQL table's rows and computes its generated columns.
  *
  * Tables and columns are matched by their permanent ids, so they may have been renamed. Where the
  * file's ids mean nothing in the namespace, or a table was dropped and created again, they are
  * matched by name. A new column with a dropped one's name does not get its values.
+ *
+ * Values are converted by each change of their table since the file was made, as ALTER TABLE has
+ * converted the stored ones. If those changes are not known, retype.h converts them.
  *
  * A table that was dropped is created again, with its indexes and triggers.
  *
@@ -25,6 +29,7 @@
 #define DROVER_CONSOLE_DATA_BACKUP_COPY_ROWS_H
 
 #include "console/data/backup/content.h"
+#include "console/data/backup/leader_conversion.h"
 #include "console/data/backup/retype.h"
 
 #include <jansson.h>
@@ -54,9 +59,14 @@ struct copy_rows_table {
 	struct texts file_columns; /* the same, as the file calls them */
 	size_t *keys;		   /* positions in columns; none: whole rows are compared */
 	size_t keys_n;
-	struct texts added;    /* only the namespace has them: rows get their default */
-	struct texts dropped;  /* columns that only the file has: their values are left out */
-	struct retype *retype; /* NULL: no column has changed its type */
+	struct texts added;   /* only the namespace has them: rows get their default */
+	struct texts dropped; /* columns that only the file has: their values are left out */
+	/* The table's changes since the file was made, as byte strings, and their conversion, whose
+	 * first slots are file_columns. */
+	struct buf changes;
+	struct leader_conversion conversion;
+	bool has_unknown_changes; /* it may have been altered in ways that are not among those */
+	struct retype *retype;	  /* only if its history is not known and a type has changed */
 	struct copy_rows_rules *rules;	      /* NULL if is_gone was set */
 	struct texts triggers, trigger_names; /* those that do not run by default */
 	struct texts indexing; /* names of those that also write to a virtual table */
@@ -77,6 +87,8 @@ struct copy_rows_options {
 	size_t names_n;
 	bool overwrite; /* rows that differ get the file's values */
 	bool run_triggers;
+	bool is_altered; /* schema changes were replayed on the file, so its versions are outdated
+			  */
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
@@ -127,8 +139,11 @@ int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
 			 struct copy_rows_table *t, struct err *e);
 const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_rows_table *t,
 				  const struct texts *live, const char *name);
+/* Private: plans t->conversion. Returns 1, or 0 if the table's history is not known. */
+int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struct err *e);
 
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e);
+void texts_remove(struct texts *t, size_t i); /* nothing if i is t->n */
 void texts_done(struct texts *t);
 /* Ignores case, as SQL does for names. Returns t->n if there is no match. */
 size_t texts_find(const struct texts *t, const char *text);

@@ -17,13 +17,21 @@
 	"restore the file into a new namespace with -d, alter the table there, and use a backup " \
 	"of that with --into"
 
+struct bag {
+	sqlite3 *db;
+	sqlite3_stmt *put, *take;
+};
+
 struct look {
 	struct copy_rows *m;
 	struct copy_rows_table *t;
 	copy_rows_take *take;
 	void *ctx;
-	/* The current batch of rows, one after the other. */
-	struct buf rows;
+	struct bag bag; /* of the namespace's rows, if the table has no key */
+	/* The current batch of rows, one after the other: from the file, and converted. */
+	struct buf old, rows;
+	struct conversion_cell *cells;
+	size_t width; /* cells of a row */
 	size_t at[BATCH_ROWS + 1];
 	enum copy_rows_state state[BATCH_ROWS];
 	const char *unfit[BATCH_ROWS]; /* a column whose value cannot be converted, or NULL */
@@ -137,85 +145,8 @@ static int ask(struct look *l, size_t from, size_t to, struct err *e)
 	return rc ? rc : take_answer(l, &rows, e);
 }
 
-/* Appends the current row of the file to l->rows. Returns a column whose value cannot be converted,
- * or NULL. */
-static const char *read_row(struct look *l, sqlite3_stmt *stmt)
-{
-	const char *unfit = NULL;
-
-	for (size_t i = 0; i < l->t->columns.n; i++) {
-		struct value v = db_column(stmt, (int)i);
-		if (!retype_value(l->t->retype, i, &v))
-			unfit = l->t->columns.at[i];
-		value_put(&l->rows, &v);
-	}
-	return unfit;
-}
-
-static int pass_row(struct look *l, enum copy_rows_state state, struct slice row, const char *unfit,
-		    struct err *e)
-{
-	bool written =
-		state == COPY_ROWS_MISSING || (state == COPY_ROWS_DIFFERENT && l->m->o.overwrite);
-
-	if (written && unfit)
-		return err_set(
-			e, ERR_REFUSED,
-			"table %s: the type of column %s has changed, and a value in the file "
-			"cannot be converted to it without ALTER TABLE; " ALTER_A_COPY,
-			l->t->name, unfit);
-	if (written && l->t->rules && l->t->rules->obstacle[0])
-		return err_set(e, ERR_REFUSED,
-			       "table %s: only MySQL's dialect can evaluate %s; " ALTER_A_COPY,
-			       l->t->name, l->t->rules->obstacle);
-	return l->take(l->ctx, l->t, state, row, e);
-}
-
-static int finish_batch(struct look *l, struct err *e)
-{
-	int rc = 0;
-
-	for (size_t i = 0; i < l->n; i++)
-		l->state[i] = COPY_ROWS_MISSING;
-	if (l->n && !l->t->is_gone)
-		rc = ask(l, 0, l->n, e);
-	for (size_t i = 0; i < l->n && !rc; i++)
-		rc = pass_row(l, l->state[i], row_at(l, i), l->unfit[i], e);
-	l->n = 0;
-	buf_clear(&l->rows);
-	if (!rc && l->m->o.interrupted && l->m->o.interrupted())
-		rc = err_set(e, ERR_CLOSED, "interrupted");
-	return rc;
-}
-
-static int add_row(struct look *l, sqlite3_stmt *stmt, struct err *e)
-{
-	l->at[l->n] = l->rows.len;
-	l->unfit[l->n] = read_row(l, stmt);
-	l->at[++l->n] = l->rows.len;
-	if (!buf_ok(&l->rows))
-		return err_set(e, ERR_LIMIT,
-			       "table %s: a row exceeds the request size limit (%u MiB)",
-			       l->t->name, SQL_REQUEST_BYTES_MAX >> 20);
-	return l->n == l->n_max || l->rows.len >= BATCH_BYTES ? finish_batch(l, e) : 0;
-}
-
-static int look_by_key(struct look *l, sqlite3_stmt *stmt, struct err *e)
-{
-	int rc = 0, more;
-
-	while (!rc && (more = db_step(stmt, e)) != 0)
-		rc = more < 0 ? more : add_row(l, stmt, e);
-	return rc ? rc : finish_batch(l, e);
-}
-
 /* --- rows without a key: counted by hash, in a temporary SQLite database that disappears with its
  * handle --- */
-
-struct bag {
-	sqlite3 *db;
-	sqlite3_stmt *put, *take;
-};
 
 static void hash_row(struct slice row, struct value *ret_hash, XXH128_canonical_t *room)
 {
@@ -308,32 +239,109 @@ int copy_rows_each_live(const struct copy_rows *m, const struct copy_rows_table 
 			    &(struct taker){take, ctx}, e);
 }
 
-static int look_by_content(struct look *l, sqlite3_stmt *stmt, struct err *e)
-{
-	struct bag b = {0};
-	int rc = bag_open(&b, e), more;
+/* --- batches --- */
 
-	if (!rc)
-		rc = copy_rows_each_live(l->m, l->t, put_row, &b, e);
-	while (!rc && (more = db_step(stmt, e)) != 0) {
-		if (more < 0) {
-			rc = more;
-			break;
+static int too_large(const struct look *l, struct err *e)
+{
+	return err_set(e, ERR_LIMIT, "table %s: a row exceeds the request size limit (%u MiB)",
+		       l->t->name, SQL_REQUEST_BYTES_MAX >> 20);
+}
+
+static bool is_generated(const struct copy_rows_table *t, size_t column)
+{
+	uint32_t i = my_table_column(&t->rules->now, slice_str(t->columns.at[column]));
+
+	return i != UINT32_MAX && t->rules->now.columns[i].generated.n;
+}
+
+/* Whether the history has discarded a generated column's values, and nothing computes them now. */
+static bool is_lost(const struct copy_rows_table *t, size_t column)
+{
+	const struct row_conversion *plan = &t->conversion.plan;
+
+	return plan->slots_n && plan->slots[column].format == FORMAT_DROPPED &&
+	       !is_generated(t, column);
+}
+
+/* Fills l->rows, l->at and l->unfit from l->old. */
+static int convert_batch(struct look *l, struct err *e)
+{
+	struct copy_rows_table *t = l->t;
+	struct rd old = rd_of(buf_slice(&l->old));
+
+	for (size_t row = 0; row < l->n; row++)
+		for (size_t i = 0; i < t->columns.n; i++)
+			l->cells[row * l->width + i] = (struct conversion_cell){
+				.value = value_get(&old), .known = true, .unfit = is_lost(t, i)};
+	if (leader_conversion_run(&t->conversion, l->m->caller, l->m->o.namespace, l->cells, l->n,
+				  0, e))
+		return e->code;
+	buf_clear(&l->rows);
+	for (size_t row = 0; row < l->n; row++) {
+		l->unfit[row] = NULL;
+		for (size_t i = 0; i < t->columns.n; i++) {
+			struct conversion_cell *cell = &l->cells[row * l->width + i];
+			if (cell->unfit || !retype_value(t->retype, i, &cell->value))
+				l->unfit[row] = t->columns.at[i];
+			value_put(&l->rows, &cell->value);
 		}
-		buf_clear(&l->rows);
-		const char *unfit = read_row(l, stmt);
-		if (!buf_ok(&l->rows))
-			rc = err_set(e, ERR_LIMIT, "table %s: a row is too large", l->t->name);
-		if (!rc)
-			rc = bag_run(b.take, buf_slice(&l->rows), e);
-		if (!rc)
-			rc = pass_row(l, sqlite3_changes(b.db) ? COPY_ROWS_SAME : COPY_ROWS_MISSING,
-				      buf_slice(&l->rows), unfit, e);
-		if (!rc && l->m->o.interrupted && l->m->o.interrupted())
-			rc = err_set(e, ERR_CLOSED, "interrupted");
+		l->at[row + 1] = l->rows.len;
 	}
-	bag_close(&b);
+	return buf_ok(&l->rows) ? 0 : too_large(l, e);
+}
+
+static int pass_row(struct look *l, size_t i, struct err *e)
+{
+	enum copy_rows_state state = l->state[i];
+	bool written =
+		state == COPY_ROWS_MISSING || (state == COPY_ROWS_DIFFERENT && l->m->o.overwrite);
+
+	if (written && l->unfit[i])
+		return err_set(
+			e, ERR_REFUSED,
+			"table %s: the type of column %s has changed, and a value in the file "
+			"cannot be converted to it; " ALTER_A_COPY,
+			l->t->name, l->unfit[i]);
+	if (written && l->t->rules && l->t->rules->obstacle[0])
+		return err_set(e, ERR_REFUSED,
+			       "table %s: only MySQL's dialect can evaluate %s; " ALTER_A_COPY,
+			       l->t->name, l->t->rules->obstacle);
+	return l->take(l->ctx, l->t, state, row_at(l, i), e);
+}
+
+static int finish_batch(struct look *l, struct err *e)
+{
+	int rc = buf_ok(&l->old) ? convert_batch(l, e) : too_large(l, e);
+
+	for (size_t i = 0; i < l->n && !rc; i++) {
+		rc = l->bag.db ? bag_run(l->bag.take, row_at(l, i), e) : 0;
+		l->state[i] = l->bag.db && sqlite3_changes(l->bag.db) ? COPY_ROWS_SAME
+								      : COPY_ROWS_MISSING;
+	}
+	if (!rc && l->n && !l->t->is_gone && !l->bag.db)
+		rc = ask(l, 0, l->n, e);
+	for (size_t i = 0; i < l->n && !rc; i++)
+		rc = pass_row(l, i, e);
+	l->n = 0;
+	buf_clear(&l->old);
+	if (!rc && l->m->o.interrupted && l->m->o.interrupted())
+		rc = err_set(e, ERR_CLOSED, "interrupted");
 	return rc;
+}
+
+static int read_rows(struct look *l, sqlite3_stmt *stmt, struct err *e)
+{
+	int rc;
+
+	while ((rc = db_step(stmt, e)) == 1) {
+		for (size_t i = 0; i < l->t->columns.n; i++) {
+			struct value v = db_column(stmt, (int)i);
+			value_put(&l->old, &v);
+		}
+		if ((++l->n == l->n_max || l->old.len >= BATCH_BYTES) && (rc = finish_batch(l, e)))
+			return rc;
+	}
+	return rc ? rc : finish_batch(l, e);
 }
 
 int copy_rows_look(struct copy_rows *m, struct copy_rows_table *t, copy_rows_take *take, void *ctx,
@@ -349,21 +357,28 @@ int copy_rows_look(struct copy_rows *m, struct copy_rows_table *t, copy_rows_tak
 	l->n_max = PARAMS_MAX / (t->keys_n + 1);
 	if (l->n_max > BATCH_ROWS)
 		l->n_max = BATCH_ROWS;
+	buf_init(&l->old, 2u * SQL_REQUEST_BYTES_MAX);
 	buf_init(&l->rows, 2u * SQL_REQUEST_BYTES_MAX);
 	buf_init(&l->sql, SQL_BYTES_MAX);
 	l->params = calloc(l->n_max * (t->keys_n + 1) + 1, sizeof *l->params);
+	l->width = t->conversion.plan.slots_n ? t->conversion.plan.slots_n : t->columns.n;
+	l->cells = calloc(l->n_max * l->width, sizeof *l->cells);
 	buf_printf(&l->sql, "SELECT ");
 	put_columns(&l->sql, &t->file_columns, "");
 	buf_printf(&l->sql, " FROM ");
 	db_quote(&l->sql, t->file_name);
-	if (!l->params || !buf_ok(&l->sql))
+	if (!l->params || !l->cells || !buf_ok(&l->sql))
 		rc = err_set(e, ERR_NOMEM, "no memory to compare table %s", t->name);
 	if (!rc)
 		rc = db_prepare(m->o.db, buf_str(&l->sql), &stmt, e);
+	if (!rc && !t->keys_n && !t->is_gone && !(rc = bag_open(&l->bag, e)))
+		rc = copy_rows_each_live(m, t, put_row, &l->bag, e);
 	if (!rc)
-		rc = t->keys_n || t->is_gone ? look_by_key(l, stmt, e)
-					     : look_by_content(l, stmt, e);
+		rc = read_rows(l, stmt, e);
+	bag_close(&l->bag);
 	sqlite3_finalize(stmt);
+	buf_done(&l->old);
+	free(l->cells);
 	buf_done(&l->rows);
 	buf_done(&l->sql);
 	free(l->params);

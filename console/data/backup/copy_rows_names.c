@@ -1,10 +1,11 @@
-/* Finds what a table or column of the file is called in the namespace (common/proto/object_id.h).
- */
+/* Finds what a table or column of the file is called in the namespace, and how the table has
+ * changed (common/proto/object_id.h). */
 #include "console/data/backup/copy_rows.h"
 
 #include "common/clock.h"
 #include "common/proto/object_id.h"
 #include "console/data/backup/ask.h"
+#include "console/data/backup/copy_rows_rules.h"
 #include "console/data/backup/stamp.h"
 
 #include <inttypes.h>
@@ -103,4 +104,47 @@ const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_r
 	if (!t->id)
 		return texts_find(live, name) < live->n ? live->at[texts_find(live, name)] : NULL;
 	return name_with(m->live_ids, t->id, live, id_of(m->file_ids, t->id, name));
+}
+
+/* Appends the change that led to a version. Returns 1, or 0 if the namespace does not know it. */
+static int read_change(struct copy_rows *m, struct copy_rows_table *t, int64_t version,
+		       struct err *e)
+{
+	const struct value key = value_int(object_version_key(t->id, version));
+	const struct client_statement query = {slice_str("SELECT " OBJECT_CHANGE_FUNCTION "(?)"),
+					       &key, 1};
+	struct sql_result rows;
+
+	if (ask_rows(m->caller, m->o.namespace, &query, &m->body, &rows, e))
+		return e->code;
+	struct value change = value_get(&rows.values);
+	if (change.type != VALUE_BLOB)
+		return 0;
+	wire_bytes(&t->changes, change.s);
+	return buf_ok(&t->changes) ? 1 : err_set(e, ERR_NOMEM, "no memory for a table's history");
+}
+
+int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
+{
+	int64_t key = object_version_key(t->id, 0), version = stored_id(m->file_ids, key),
+		current = stored_id(m->live_ids, key);
+	/* Before the lineage began, tables may have changed without a record. */
+	int known = t->id && stored_id(m->file_ids, OBJECT_KEY_LINEAGE) && !m->o.is_altered &&
+		    version <= current;
+	int rc = 0;
+
+	buf_init(&t->changes, SIZE_MAX);
+	for (int64_t v = version + 1; known == 1 && v <= current; v++)
+		known = read_change(m, t, v, e);
+	t->has_unknown_changes = !known && t->rules->now.columns_n && version != current;
+	if (known != 1)
+		return known;
+	for (size_t i = 0; i < t->file_columns.n && !rc; i++)
+		rc = row_conversion_add(&t->conversion.plan, slice_str(t->file_columns.at[i]),
+					FORMAT_UNKNOWN, e);
+	for (struct rd r = rd_of(buf_slice(&t->changes)); !rc && rd_left(&r);) {
+		const struct table_change change = table_change_of(rd_bytes(&r));
+		rc = row_conversion_follow(&t->conversion.plan, &change, e);
+	}
+	return rc ? rc : 1;
 }

@@ -2,6 +2,7 @@
 #include "console/data/backup/copy_rows.h"
 
 #include "common/array.h"
+#include "common/mysql/marks.h"
 #include "common/proto/merge.h"
 #include "common/sql_token.h"
 #include "console/data/backup/ask.h"
@@ -20,6 +21,14 @@ int texts_add(struct texts *t, const char *text, size_t n, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
 	t->at[t->n++] = copy;
 	return 0;
+}
+
+void texts_remove(struct texts *t, size_t i)
+{
+	if (i == t->n)
+		return;
+	free(t->at[i]);
+	memmove(t->at + i, t->at + i + 1, (--t->n - i) * sizeof *t->at);
 }
 
 void texts_done(struct texts *t)
@@ -165,6 +174,32 @@ static int pair_columns(const struct copy_rows *m, struct copy_rows_table *t,
 	return rc;
 }
 
+#define DEFINITION "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE"
+
+#define WITHOUT_DEFAULT "SELECT name FROM pragma_table_xinfo(?1) WHERE dflt_value IS NULL"
+
+static int match_rules(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
+{
+	struct value name = value_text(slice_str(t->name)),
+		     file_name = value_text(slice_str(t->file_name));
+	struct texts sql = {0}, without_default = {0};
+	int rc = each_local(m, DEFINITION, &file_name, take_text, &sql, e);
+
+	if (!rc)
+		rc = each_live(m, DEFINITION, &name, take_text, &sql, e);
+	if (!rc)
+		rc = each_live(m, WITHOUT_DEFAULT, &name, take_text, &without_default, e);
+	if (!rc && sql.n == 2)
+		rc = copy_rows_rules_new(&t->rules, &m->o, t, sql.at[0], sql.at[1],
+					 &without_default, e);
+	if (!rc && t->rules && (rc = copy_rows_read_history(m, t, e)) == 0)
+		rc = retype_new(&t->retype, &t->rules->old, &t->rules->now, t->file_columns.at,
+				t->columns.at, t->columns.n, e);
+	texts_done(&without_default);
+	texts_done(&sql);
+	return rc < 0 ? rc : 0;
+}
+
 static int match_columns(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	struct columns live = {0}, file = {0};
@@ -177,6 +212,8 @@ static int match_columns(struct copy_rows *m, struct copy_rows_table *t, struct 
 		rc = each_local(m, COLUMNS, &name, take_column, &file, e);
 	if (!rc)
 		rc = pair_columns(m, t, &file.all, &live, e);
+	if (!rc && !t->is_gone)
+		rc = match_rules(m, t, e);
 	if (!rc && t->columns.n == 0)
 		rc = err_set(e, ERR_REFUSED,
 			     "table %s has no column in common with the table in the file",
@@ -244,6 +281,11 @@ static int take_trigger(void *ctx, const struct value *v, struct err *e)
 	 * stays active. */
 	if (indexes && count_mentions(v[1].s, &m->live_tables) == 1)
 		return 0;
+	/* The table's rules stay active too, except one that would change the file's timestamps. */
+	if (t->rules && marks_is_format_2_rule(v[1].s) &&
+	    !(t->rules->keeps_timestamps &&
+	      token_follows(v[1].s, 0, "CREATE TRIGGER _ AFTER UPDATE")))
+		return 0;
 	int rc = indexes ? add_value(&t->indexing, &v[0], e) : 0;
 	if (!rc)
 		rc = add_value(&t->trigger_names, &v[0], e);
@@ -266,31 +308,6 @@ static int take_kind(void *ctx, const struct value *v, struct err *e)
 	return 0;
 }
 
-#define DEFINITION "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE"
-
-#define WITHOUT_DEFAULT "SELECT name FROM pragma_table_xinfo(?1) WHERE dflt_value IS NULL"
-
-static int match_rules(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
-{
-	struct value name = value_text(slice_str(t->name)),
-		     file_name = value_text(slice_str(t->file_name));
-	struct texts sql = {0}, without_default = {0};
-	int rc = each_local(m, DEFINITION, &file_name, take_text, &sql, e);
-
-	if (!rc)
-		rc = each_live(m, DEFINITION, &name, take_text, &sql, e);
-	if (!rc)
-		rc = each_live(m, WITHOUT_DEFAULT, &name, take_text, &without_default, e);
-	if (!rc && sql.n == 2)
-		rc = copy_rows_rules_new(&t->rules, t, sql.at[0], sql.at[1], &without_default, e);
-	if (!rc && t->rules)
-		rc = retype_new(&t->retype, &t->rules->old, &t->rules->now, t->file_columns.at,
-				t->columns.at, t->columns.n, e);
-	texts_done(&without_default);
-	texts_done(&sql);
-	return rc;
-}
-
 static int define(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	struct value name = value_text(slice_str(t->name));
@@ -302,8 +319,6 @@ static int define(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 			     m->o.namespace);
 	if (!rc)
 		rc = match_columns(m, t, e);
-	if (!rc && !t->is_gone)
-		rc = match_rules(m, t, e);
 	if (!rc)
 		rc = each(m, t, REFERENCES, take_reference, t, e);
 	if (!rc)
@@ -517,6 +532,8 @@ void copy_rows_done(struct copy_rows *m)
 			texts_done(&t->references[k].to);
 			free(t->references[k].parent);
 		}
+		leader_conversion_done(&t->conversion);
+		buf_done(&t->changes);
 		retype_free(t->retype);
 		copy_rows_rules_free(t->rules);
 		free(t->references);

@@ -8,6 +8,15 @@
 
 #define SHOWN(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
 
+size_t copy_rows_rules_find(const struct texts *t, struct slice name)
+{
+	size_t i = 0;
+
+	while (i < t->n && !my_name_eq(slice_str(t->at[i]), name))
+		i++;
+	return i;
+}
+
 static int read_table(struct copy_rows_rules *r, const char *sql, struct my_table *ret_table,
 		      struct err *e)
 {
@@ -45,18 +54,10 @@ static void examine_check(struct copy_rows_rules *r, const char *sql, struct sli
 
 	snprintf(in_sqlite, sizeof in_sqlite, "CONSTRAINT `%.*s` CHECK(", (int)name.n,
 		 (const char *)name.p);
-	if (expression.n && !has_check(&r->old, expression) && !strstr(sql, in_sqlite))
+	if (r->now.legacy && expression.n && !has_check(&r->old, expression) &&
+	    !strstr(sql, in_sqlite))
 		snprintf(r->obstacle, sizeof r->obstacle, "the new CHECK (%.*s)",
 			 SHOWN(expression));
-}
-
-static bool lists(const struct texts *t, struct slice name)
-{
-	for (size_t i = 0; i < t->n; i++) {
-		if (my_name_eq(slice_str(t->at[i]), name))
-			return true;
-	}
-	return false;
 }
 
 /* Whether a value that fits both types is the same in an expression. */
@@ -99,24 +100,31 @@ static bool has_retyped_input(const struct copy_rows_rules *r, const struct my_c
 	return false;
 }
 
-/* A copy does not run the triggers that compute generated columns: it writes the file's values. */
-static bool file_has_values(const struct copy_rows_rules *r, const struct copy_rows_table *t,
+/* The leader computes a generated column only after the row is written, which is too late to skip
+ * a duplicate. So the file's values are written too, unless they may be outdated. */
+static void leave_to_leader(struct copy_rows_rules *r, struct copy_rows_table *t,
 			    const struct my_column *generated)
 {
-	for (size_t i = 0; i < t->columns.n; i++) {
-		if (!my_name_eq(slice_str(t->columns.at[i]), generated->name))
-			continue;
-		uint32_t old = my_table_column(&r->old, slice_str(t->file_columns.at[i]));
-		return old != UINT32_MAX &&
-		       slice_eq(r->old.columns[old].generated, generated->generated) &&
-		       keeps_values(r->old.columns[old].type, generated->type) &&
-		       !has_retyped_input(r, generated);
-	}
-	return !lists(&t->added, generated->name); /* or else SQLite computes it */
+	size_t i = copy_rows_rules_find(&t->columns, generated->name);
+	uint32_t old = i < t->columns.n ? my_table_column(&r->old, slice_str(t->file_columns.at[i]))
+					: UINT32_MAX;
+
+	if (old != UINT32_MAX && slice_eq(r->old.columns[old].generated, generated->generated) &&
+	    keeps_values(r->old.columns[old].type, generated->type) &&
+	    !has_retyped_input(r, generated))
+		return;
+	if (r->keeps_timestamps)
+		snprintf(r->obstacle, sizeof r->obstacle,
+			 "the new or changed expression %.*s when rows with ON UPDATE timestamps "
+			 "are overwritten",
+			 SHOWN(generated->generated));
+	texts_remove(&t->columns, i);
+	texts_remove(&t->file_columns, i);
+	texts_remove(&t->added, copy_rows_rules_find(&t->added, generated->name));
 }
 
-int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_table *t,
-			const char *old_sql, const char *new_sql,
+int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_options *o,
+			struct copy_rows_table *t, const char *old_sql, const char *new_sql,
 			const struct texts *without_default, struct err *e)
 {
 	struct copy_rows_rules *r = calloc(1, sizeof *r);
@@ -130,6 +138,8 @@ int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_ro
 		copy_rows_rules_free(r);
 		return rc;
 	}
+	for (uint32_t i = 0; o->overwrite && !o->run_triggers && i < r->now.columns_n; i++)
+		r->keeps_timestamps |= !r->now.legacy && r->now.columns[i].flags & MY_NOW_ON_UPDATE;
 	for (uint32_t i = 0; i < r->now.checks_n; i++) {
 		const struct my_check *c = &r->now.checks[i];
 		if (!c->ignored)
@@ -139,11 +149,12 @@ int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_ro
 		const struct my_column *c = &r->now.columns[i];
 		examine_check(r, new_sql, c->name, c->check);
 		bool needs_default = c->flags & (MY_DEFAULT_IS_SQL | MY_NOT_NULL) &&
-				     !(c->flags & MY_AUTO_INCREMENT) && lists(&t->added, c->name);
-		if (c->generated.n && !file_has_values(r, t, c))
-			snprintf(r->obstacle, sizeof r->obstacle,
-				 "the new or changed expression %.*s", SHOWN(c->generated));
-		else if (needs_default && lists(without_default, c->name))
+				     !(c->flags & MY_AUTO_INCREMENT) &&
+				     copy_rows_rules_find(&t->added, c->name) < t->added.n;
+		if (c->generated.n)
+			leave_to_leader(r, t, c);
+		else if (needs_default &&
+			 copy_rows_rules_find(without_default, c->name) < without_default->n)
 			snprintf(r->obstacle, sizeof r->obstacle,
 				 "the default of the new column %.*s", SHOWN(c->name));
 	}

@@ -1,9 +1,9 @@
-/* The rules of a MySQL-defined table that its definition in SQLite does not enforce. A copy writes
+/* The rules of a MySQL-defined table that the leader enforces only for MySQL clients. A copy writes
  * through the native protocol, so it must observe them itself:
  *
- *   - a unique key in a collation that ignores accents and case, for which SQLite has only NOCASE;
- *   - a CHECK or a default that calls a function which SQLite lacks;
- *   - a generated column.
+ *   - a default that SQLite cannot express;
+ *   - in a table of format 1, a CHECK that calls a function which SQLite lacks, and a unique key in
+ *     a collation that ignores accents and case, for which SQLite has only NOCASE.
  *
  * Threads: one.
  */
@@ -17,14 +17,19 @@ struct copy_rows_rules {
 	struct ast_memory memory;
 	struct my_table old, now; /* in the file and in the namespace; empty: not MySQL's */
 	char obstacle[200];	  /* a new rule that the rows cannot be held to; empty: none */
+	/* Rows are overwritten without the trigger for ON UPDATE CURRENT_TIMESTAMP, which is also
+	 * the one that computes an updated row's generated columns. */
+	bool keeps_timestamps;
 };
 
 /* copy_rows_rules.c. The table's CREATE TABLE statements, and its columns to which SQLite gives no
- * default. */
-int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_table *t,
-			const char *old_sql, const char *new_sql,
+ * default. Removes those generated columns from t whose values in the file may be outdated. */
+int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_options *o,
+			struct copy_rows_table *t, const char *old_sql, const char *new_sql,
 			const struct texts *without_default, struct err *e);
 void copy_rows_rules_free(struct copy_rows_rules *r);
+/* The position of a MySQL name in a list of columns, or t->n. */
+size_t copy_rows_rules_find(const struct texts *t, struct slice name);
 
 /* copy_rows_rules_unique.c: the values that a table's rows have in such keys, in a temporary file.
  * Rows that others write afterwards are not seen. */

@@ -29,16 +29,6 @@ static const struct my_collation *folding(const struct my_column *c)
 											: NULL;
 }
 
-/* The position in t->columns, or their number if the file lacks the column. */
-static size_t position(const struct copy_rows_table *t, const struct my_column *c)
-{
-	size_t i = 0;
-
-	while (i < t->columns.n && !my_name_eq(slice_str(t->columns.at[i]), c->name))
-		i++;
-	return i;
-}
-
 /* Whether this is a unique key that ignores accents and case, which the copy must enforce. Not if
  * it has a new column without a default: that is NULL in restored rows, so they cannot collide. */
 static bool needs_check(const struct copy_rows_table *t, const struct my_key *key)
@@ -49,7 +39,7 @@ static bool needs_check(const struct copy_rows_table *t, const struct my_key *ke
 		if (p->column == UINT32_MAX)
 			return false;
 		const struct my_column *c = &t->rules->now.columns[p->column];
-		bool known = position(t, c) < t->columns.n;
+		bool known = copy_rows_rules_find(&t->columns, c->name) < t->columns.n;
 		if (!known && !c->value.p)
 			return false;
 		folds |= known && folding(c);
@@ -83,7 +73,7 @@ static void put_key(struct unique_values *u, uint32_t number, struct buf *schema
 	for (const struct my_part *p = key->parts; p < key->parts + key->parts_n; p++) {
 		const struct my_column *c = &u->t->rules->now.columns[p->column];
 		const struct my_collation *collation = folding(c);
-		size_t at = position(u->t, c);
+		size_t at = copy_rows_rules_find(&u->t->columns, c->name);
 		if (at == u->t->columns.n)
 			continue;
 		if (collation)

@@ -210,6 +210,7 @@ static int apply(struct replay *r, const struct feed_line *l, struct err *e)
 	snprintf(label, sizeof label, "change %" PRIu64 " of seq %" PRIu64 "%s%.80s%s", l->n,
 		 l->seq, l->table ? ", in table " : "", l->table ? l->table : "",
 		 l->table ? "," : "");
+	r->state.has_schema_changes |= l->op == FEED_DDL;
 	if (l->op == FEED_DDL && !r->state.inexact_seq &&
 	    !json_object_get(l->document, "sql_hex") &&
 	    memmem(l->sql.p, l->sql.n, REPLACEMENT, sizeof REPLACEMENT - 1))

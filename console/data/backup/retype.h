@@ -1,4 +1,7 @@
-/* Converts the values of a backup for columns whose MySQL type has changed since.
+/* Converts the values of a backup for columns whose MySQL type has changed since, if the
+ * table's changes are not known: the backup is from another namespace, from before feature level 5,
+ * or older than the changes that are kept (common/proto/object_id.h). It converts in one step, so
+ * the result may differ from that of several ALTER TABLEs, and the caller must say so.
  *
  * SQLite stores any value in any column, and each MySQL type has its own stored format
  * (common/mysql/type.h). An unconverted value would be accepted, and then compare or read wrongly.

@@ -96,6 +96,13 @@ static void warn_of_gaps(struct into *i)
 				"drover restore: warning: dropped columns of %s are not compared "
 				"or restored: %s; -d restores them in another namespace\n",
 				t->name, names);
+		if ((t->retype || t->has_unknown_changes) && (t->missing || t->different))
+			fprintf(stderr,
+				"drover restore: warning: the history of %s since the file was "
+				"made "
+				"is not known, so values go directly to the current types, and may "
+				"differ from what a series of ALTER TABLE gave\n",
+				t->name);
 		if (ambiguous < 0)
 			fprintf(stderr,
 				"drover restore: warning: cannot check the keys of %s, so some "
@@ -436,6 +443,7 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 		.names_n = take_names(o, db, names),
 		.overwrite = cli_flag(o->cli, "overwrite"),
 		.run_triggers = cli_flag(o->cli, "run-triggers"),
+		.is_altered = o->is_altered,
 		.interrupted = cli_interrupted,
 		.told = o->told,
 		.ctx = o->ctx,

@@ -18,6 +18,7 @@ struct restore_into {
 	struct progress *progress;
 	unsigned user_shards; /* of the namespace; each is restored by a call of its own */
 	const char *as_of;    /* the time of the rows; empty: not known */
+	bool is_altered;      /* as in struct copy_rows_options */
 };
 
 int restore_into(const struct restore_into *o, int *ret_code, struct err *e);

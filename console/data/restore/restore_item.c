@@ -491,8 +491,9 @@ int restore_item_copy_rows(struct restore_item *r)
 {
 	unsigned shards_n = user_shard_count(r->stamp.options);
 	char as_of[CLOCK_TEXT_BYTES];
-	const struct restore_into o = {r->cli, source(r),    origin(r), r->namespace, told,
-				       r,      &r->progress, shards_n,	as_of};
+	const struct restore_into o = {
+		r->cli, source(r),    origin(r), r->namespace, told,
+		r,	&r->progress, shards_n,	 as_of,	       r->forward.state.has_schema_changes};
 	struct err e = {0};
 	int code = EXIT_DONE;
 

@@ -1,6 +1,7 @@
 #!/bin/bash
-# restore --into observes the rules that only MySQL's dialect enforces, and keeps full-text indexes right.
-# Needs: mariadb
+# restore --into observes the rules that only MySQL's dialect enforces, converts values as ALTER TABLE did,
+# and keeps full-text indexes right.
+# Needs: mariadb sqlite3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
 
@@ -27,6 +28,12 @@ my "CREATE TABLE users(id INT PRIMARY KEY, email VARCHAR(40) $CI UNIQUE);
 	CREATE TABLE later(id INT PRIMARY KEY, s VARCHAR(9) $CI); INSERT INTO later VALUES(1, 'é'), (2, 'e');
 	CREATE TABLE checked(id INT PRIMARY KEY, s VARCHAR(9), CHECK(s REGEXP 'a')); INSERT INTO checked VALUES(1, 'bad');
 	CREATE TABLE hashed(id INT PRIMARY KEY); INSERT INTO hashed VALUES(1);
+	CREATE TABLE stamped(id INT PRIMARY KEY, s VARCHAR(9), a DATETIME ON UPDATE NOW(), b DATETIME ON UPDATE NOW());
+	INSERT INTO stamped VALUES(1, 'a', '2001-01-01', '2002-01-01'), (2, 'a', '2001-01-01', '2002-01-01');
+	CREATE TABLE computed(id INT PRIMARY KEY, v INT, g INT AS (v * 2) STORED); INSERT INTO computed(id, v) VALUES(1, 1);
+	CREATE TABLE prices(id INT PRIMARY KEY, v DECIMAL(10,3));
+	INSERT INTO prices WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 600)
+		SELECT i + j, i + j + 0.449 FROM n, (SELECT 0 AS j UNION SELECT 600) x;
 	CREATE VIEW lost AS SELECT 1"
 must_write "CREATE TABLE doc(id INTEGER PRIMARY KEY, b); CREATE TABLE audit(id);
 	CREATE VIRTUAL TABLE search USING fts5(b, content=doc, content_rowid=id);
@@ -35,6 +42,8 @@ must_write "CREATE TABLE doc(id INTEGER PRIMARY KEY, b); CREATE TABLE audit(id);
 		INSERT INTO search(search, rowid, b) VALUES('delete', old.id, old.b); END;
 	CREATE TRIGGER audited AFTER INSERT ON doc BEGIN INSERT INTO audit VALUES(new.id); END;
 	INSERT INTO doc VALUES(1, 'apple'), (2, 'pear')"
+must_write "CREATE TABLE legacy(/*my1 CREATE TABLE legacy(id INT NOT NULL, s VARCHAR(9) $CI, PRIMARY KEY(id), UNIQUE KEY s(s))*/
+	id INTEGER PRIMARY KEY, s TEXT COLLATE NOCASE, UNIQUE(s)); INSERT INTO legacy VALUES(1, 'josé'), (2, 'free'), (3, 'x')"
 run_is 0 'a backup is made' d backup "$WORK/main.db"
 
 my 'DROP VIEW lost'
@@ -66,13 +75,75 @@ run_is 0 'old checks, and rules that SQLite evaluates, are no obstacle' into che
 rows_are 'SELECT * FROM checked' '1:bad:2' 'the row gets the default'
 my "DELETE FROM checked; ALTER TABLE checked ADD CHECK(s REGEXP '^ok');
 	DELETE FROM hashed; ALTER TABLE hashed ADD h VARCHAR(40) DEFAULT (SHA1(id))"
-run_is 8 'a new check that it cannot evaluate is refused' into checked
-like "$err" 'the new CHECK .*regexp.* alter the table there' 'with a remedy'
-run_is 8 'and so is a default that reads the row' into hashed
+run_is 1 'a row that violates a new check with a function of MySQL fails the restore' into checked
+like "$err" 'CHECK constraint failed' 'with the reason'
+run_is 8 'a default that reads the row is refused' into hashed
+like "$err" 'the default of the new column h.* alter the table there' 'with a remedy'
 rows_are 'SELECT id FROM checked UNION ALL SELECT id FROM hashed UNION ALL SELECT 0' 0 'nothing is written'
 my "ALTER TABLE hashed MODIFY h VARCHAR(40) DEFAULT (SHA1('a'))"
 run_is 0 'a default with a function of MySQL is no obstacle' into hashed
 rows_are 'SELECT LEFT(h, 8) FROM hashed' 86f7e437 'the row gets its value'
+
+my "ALTER TABLE stamped ADD CHECK(s REGEXP '^[ab]'); UPDATE stamped SET s = 'b', a = a"
+run_is 0 'rows that satisfy a new check are written' into stamped --overwrite --yes
+rows_are 'SELECT DISTINCT s, YEAR(a), YEAR(b) FROM stamped' 'a:2001:2002' 'with their own timestamps'
+my 'ALTER TABLE stamped ADD g VARCHAR(40) AS (SHA1(s)) STORED; DELETE FROM stamped WHERE id = 1'
+run_is 8 'which an overwrite cannot keep while it computes a new generated column' into stamped --overwrite --yes
+run_is 0 'a missing row is inserted' into stamped
+rows_are 'SELECT YEAR(a), LEFT(g, 4) FROM stamped WHERE id = 1' 2001:86f7 'with both'
+my "ALTER TABLE computed MODIFY g INT AS (v * 3) STORED; UPDATE computed SET v = 5"
+run_is 0 'a row is overwritten after its generated column has changed' into computed --overwrite --yes
+rows_are 'SELECT v, g FROM computed' 1:3 'which follows the new expression'
+
+# --- tables of format 1, where only MySQL clients are held to such rules ---
+
+my "DELETE FROM legacy WHERE id < 3"
+run d search wal table:main.legacy limit:1 -o json
+deleted=$(j '$_->{matches}[0]{position}')
+my "INSERT INTO legacy VALUES(4, 'jose')"
+run_is 1 'a unique value in another spelling is noticed' into legacy
+rows_are 'SELECT s FROM legacy ORDER BY id' 'free x jose' 'and only its row is skipped'
+run d undo "$deleted" -d main --yes
+expect_failure 'an undo compares such keys as SQLite does' \
+	rows_are 'SELECT s FROM legacy ORDER BY id' 'free x jose' 'an undo skips it too'
+my "DELETE FROM legacy; ALTER TABLE legacy ADD CHECK(s REGEXP '^ok')"
+run_is 8 'a new check that it cannot evaluate is refused' into legacy
+like "$err" 'the new CHECK .*regexp.* alter the table there' 'with a remedy'
+
+# --- changed types ---
+
+PRICES='SELECT count(*), min(v - id), max(v - id) FROM prices'
+ROUND_TWICE='ALTER TABLE prices MODIFY v DECIMAL(10,2); ALTER TABLE prices MODIFY v DECIMAL(10,1)'
+my "DELETE FROM prices WHERE id > 1; $ROUND_TWICE"
+run_is 0 'many rows are converted' into prices
+is "$err" '' 'without a warning'
+rows_are "$PRICES" '1200:0.5:0.5' 'by each ALTER TABLE in turn, like the row that stayed'
+my 'DELETE FROM prices WHERE id > 700; ALTER TABLE prices MODIFY v DECIMAL(4,1)'
+run_is 8 'a value that no longer fits is found among many' into prices
+rows_are "$PRICES" '700:0.5:0.5' 'and nothing is written'
+my 'INSERT INTO prices SELECT id + 999, 0 FROM prices WHERE id <= 201'
+run_is 0 'unless its row is not needed' into prices
+rows_are "$PRICES WHERE id < 1000" '999:0.5:0.5' 'the values beside it are converted'
+
+UNKNOWN='warning: the history of prices .* is not known'
+my 'CREATE DATABASE other; CREATE TABLE other.prices(id INT PRIMARY KEY, v DECIMAL(10,1))'
+run_is 0 'another namespace has no history for the file' d restore "$WORK/main.db" --into other --table prices
+like "$err" "$UNKNOWN" 'which is said'
+rows_are 'SELECT v FROM other.prices WHERE id = 1' 1.4 'the values are converted directly'
+
+my "CREATE TABLE choices(id INT PRIMARY KEY, v ENUM('2', '1')); INSERT INTO choices VALUES(1, '2'), (2, '2')"
+must backup "$WORK/early.db"
+my "ALTER TABLE choices MODIFY v INT; ALTER TABLE choices MODIFY v ENUM('x', 'y')"
+must backup "$WORK/late.db"
+my 'DELETE FROM choices WHERE id = 1'
+run_is 0 'a backup is brought forward past ALTER TABLE' d restore "$WORK/early.db" --into main --table choices \
+	--until "$(sqlite3 "$WORK/late.db" 'SELECT seq FROM drover_backup')"
+rows_are 'SELECT count(*), count(DISTINCT v) FROM choices' 2:1 'whose conversions are not made twice'
+
+my "DELETE FROM prices; ALTER TABLE prices MODIFY v DECIMAL(10,1)"
+must_write "$(printf 'ALTER TABLE prices RENAME v TO w; ALTER TABLE prices RENAME w TO v;%.0s' {1..100})"
+run_is 0 'only the last changes of a table are kept' into prices
+like "$err" "$UNKNOWN" 'so an older file gets the warning too'
 
 # --- full-text indexes ---
 

@@ -120,9 +120,9 @@ RETYPED = [
     ("DATE", "'2024-02-29'", "DATETIME(3)", "'2024-02-29 00:00:00'"),
     ("VARCHAR(9)", "'abc'", "VARBINARY(9)", "x'616263'"),
     ("ENUM('x','y')", "'y'", "ENUM('z','y','x')", "'y'"),
-    ("ENUM('7','8')", "'8'", "INT", None),
+    ("ENUM('7','8')", "'8'", "INT", "2"),
     ("VARCHAR(9)", "'long text'", "VARCHAR(4)", None),
-    ("DATETIME", "'2024-02-29'", "TIMESTAMP NULL", None),
+    ("DATETIME", "'2024-02-29'", "TIMESTAMP NULL", "'2024-02-29 00:00:00'"),
 ]
 
 cluster = Cluster(*sys.argv[1:4])

@@ -184,7 +184,7 @@ def play(h):
     # Later writes have changed or moved the other rows of the backup.
     h.both(f"DELETE FROM {h.table} WHERE uid > {EARLY[-1]}")
     h.run(WRONG, f"DELETE FROM {h.table}")
-    if tolerate("the default of the new column|new or changed expression", cluster.run, "restore", backup,
+    if tolerate("the default of the new column", cluster.run, "restore", backup,
                 "--into", WRONG, "--table", first_name, "--yes", "--dry-run"):
         cluster.run("restore", backup, "--into", WRONG, "--table", first_name, "--yes", allowed=(0, 3))
         h.run(WRONG, f"DELETE FROM {h.table} WHERE uid > {EARLY[-1]}")
@@ -261,21 +261,29 @@ def rebuilt_by_hand(sql):
 def restores_that_alter_table_would_contradict(sessions):
     """A restore gives the row that the twin has, or refuses."""
     backup = os.path.join(work, "case.db")
+    for sql in sessions.values():
+        sql("SET time_zone = 'Europe/Berlin'")
     for column, value, migration, refusal in (
-            ("INT", "1", "ADD g INT AS (v + 1) STORED", "new or changed expression"),
-            ("INT", "1", "ADD KEY((v + 1))", "new or changed expression"),
-            ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", "changed expression"),
+            ("INT", "1", "ADD g INT AS (v + 1) STORED", None),
+            ("INT", "1", "ADD KEY((v + 1))", None),
+            ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", None),
             ("INT AS (id * 2) STORED", "DEFAULT", "ADD n INT DEFAULT 4", None),
-            ("DECIMAL(9,1) AS (id / 3) STORED", "DEFAULT", "MODIFY v DECIMAL(9,3) AS (id / 3) STORED",
-             "changed expression"),
-            ("DECIMAL(5,1), g VARCHAR(9) AS (CONCAT(v)) STORED", "1.5, DEFAULT", "MODIFY v DECIMAL(7,3)",
-             "changed expression"),
+            ("DECIMAL(9,1) AS (id / 3) STORED", "DEFAULT", "MODIFY v DECIMAL(9,3) AS (id / 3) STORED", None),
+            ("DECIMAL(5,1), g VARCHAR(9) AS (CONCAT(v)) STORED", "1.5, DEFAULT", "MODIFY v DECIMAL(7,3)", None),
+            ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED; MODIFY v INT",
+             "cannot be converted"),
             ("INT, g BIGINT AS (v * 2) STORED", "3, DEFAULT", "MODIFY v BIGINT", None),
             ("INT", "1", "ADD n INT NOT NULL", "the default of the new column n"),
             ("INT", "1", "DROP v, ADD v INT DEFAULT 7", None),
-            ("INT", "2", "MODIFY v ENUM('3', '1', '2')", "cannot be converted"),
-            ("INT(5) ZEROFILL", "42", "MODIFY v VARCHAR(9)", "cannot be converted"),
-            ("VARCHAR(9) CHARSET latin1", "'é'", "MODIFY v VARBINARY(9)", "cannot be converted"),
+            ("INT", "2", "MODIFY v ENUM('3', '1', '2')", None),
+            ("INT(5) ZEROFILL", "42", "MODIFY v VARCHAR(9)", None),
+            ("VARCHAR(9) CHARSET latin1", "'é'", "MODIFY v VARBINARY(9)", None),
+            ("DECIMAL(10,3)", "1.449", "MODIFY v DECIMAL(10,2); MODIFY v DECIMAL(10,1)", None),
+            ("DECIMAL(10,3)", "1.449", "MODIFY v DECIMAL(10,1); MODIFY v DECIMAL(10,3)", None),
+            ("VARCHAR(9)", "'007'", "CHANGE v w INT; CHANGE w v VARCHAR(9)", None),
+            ("ENUM('7', '8')", "'8'", "MODIFY v INT", None),
+            ("DATETIME", "'2024-07-15 12:00'", "MODIFY v TIMESTAMP NULL", None),
+            ("TIMESTAMP NULL", "'2024-07-15 12:00'", "MODIFY v DATETIME", None),
             ("FLOAT", "1.1", "MODIFY v DOUBLE", None)):
         table = next(names)
         for sql in sessions.values():
@@ -283,8 +291,8 @@ def restores_that_alter_table_would_contradict(sessions):
             sql(f"INSERT INTO {table} VALUES(1, {value})")
         cluster.backup(WRONG, backup)
         sessions[WRONG](f"DELETE FROM {table}")
-        for sql in sessions.values():
-            sql(f"ALTER TABLE {table} {migration}")
+        for sql, change in itertools.product(sessions.values(), migration.split("; ")):
+            sql(f"ALTER TABLE {table} {change}")
         outcome = attempt(cluster.run, "restore", backup, "--into", WRONG, "--table", table, "--yes")
         what = f"a restore of {column} after {migration}"
         if refusal:
