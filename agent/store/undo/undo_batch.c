@@ -6,6 +6,7 @@
 #include "agent/store/transaction/transact.h"
 #include "agent/store/undo/row_writer.h"
 #include "common/array.h"
+#include "common/mysql/schema/table.h"
 
 #define SWEEPS_MAX 4 /* passes that try each change alone, in alternating directions */
 /* Tries of the remaining changes together, each without those that have failed. */
@@ -92,8 +93,14 @@ static int note_failure(struct item *it, int code, struct err *e)
 {
 	if (code != ERR_SQL)
 		return code;
+	/* SQLite names the column that holds a key's expression, which users never see. */
+	bool is_internal =
+		e->detail.reason == REASON_DUPLICATE && strstr(e->text, "." MY_HIDDEN_PREFIX);
 	free(it->reason);
-	return (it->reason = strdup(e->text)) ? 1 : no_memory(e);
+	it->reason =
+		strdup(is_internal ? "another row has its value in a unique key on an expression"
+				   : e->text);
+	return it->reason ? 1 : no_memory(e);
 }
 
 static int try_alone(struct undo_batch *b, struct item *it, struct err *e)

@@ -87,8 +87,8 @@ struct copy_rows_options {
 	size_t names_n;
 	bool overwrite; /* rows that differ get the file's values */
 	bool run_triggers;
-	bool is_altered; /* schema changes were replayed on the file, so its versions are outdated
-			  */
+	/* Schema changes were replayed on the file, so its tables' versions are outdated. */
+	bool is_altered;
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);

@@ -219,7 +219,7 @@ int logged_rows_read(struct undo_table *t, const struct change_line *l, struct u
 			e, ERR_REFUSED,
 			"table %s has got another primary key or row order since, so its "
 			"rows cannot be followed; 'drover restore --before' gives its earlier "
-			"rows",
+			"rows from a backup",
 			t->name);
 	if (original && first)
 		limit_content(t, n + 1);

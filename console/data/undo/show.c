@@ -3,7 +3,9 @@
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/mysql/readable.h"
+#include "common/mysql/schema/table.h"
 #include "common/proto/user_shard.h"
+#include "console/data/repository/own.h"
 #include "console/text/cell.h"
 #include "console/text/display.h"
 #include "console/text/words.h"
@@ -57,7 +59,9 @@ static void put_values(struct buf *b, const struct undo_row *row, const struct u
 	buf_put_text(b, "{");
 	for (uint32_t i = 0; i < (updates ? t->width : t->content.n); i++) {
 		uint32_t column = updates ? i : t->content.columns[i];
-		if ((updates ? t->new : cells)[column].known)
+		bool is_hidden = t->columns[column].kind == UNDO_COLUMN_COMPUTED &&
+				 slice_begins(slice_str(t->columns[column].name), MY_HIDDEN_PREFIX);
+		if ((updates ? t->new : cells)[column].known && !is_hidden)
 			put_cell(b, &t->columns[column], cells[column].value);
 	}
 	buf_put_text(b, "}");
@@ -326,10 +330,26 @@ static void print_dropped(const struct undo *u)
 	}
 }
 
+static bool is_backup_off(struct cli *cli)
+{
+	json_t *target = NULL;
+	int rc = own_repository_target(cli, false, &target, &(struct err){0});
+
+	json_decref(target);
+	return rc == ERR_REFUSED;
+}
+
 void undo_show_restore(const struct undo *u)
 {
 	char name[SQL_NAMESPACE_MAX], copy[SQL_NAMESPACE_MAX];
 
+	if ((u->dropped.len || u->alters) && is_backup_off(u->cli)) {
+		fputs("The continuous backup is not enabled, so the earlier data can only come "
+		      "from a "
+		      "one-time backup; see 'drover restore --help'.\n",
+		      stderr);
+		return;
+	}
 	slice_copy(user_shard_parent(slice_str(u->namespace)), name, sizeof name);
 	if (u->dropped.len) {
 		fputs(u->recreated

@@ -110,7 +110,7 @@ static int add_table(struct undo *u, const struct change_line *l, struct slice n
 	if (!t->exists)
 		return err_set(e, ERR_REFUSED,
 			       "table %s was dropped or renamed since; 'drover restore --before' "
-			       "gives its earlier rows",
+			       "gives its earlier rows from a backup",
 			       t->name);
 	if (t->is_shadow)
 		return err_set(e, ERR_REFUSED,

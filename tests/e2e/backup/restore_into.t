@@ -140,6 +140,14 @@ run_is 0 'a backup is brought forward past ALTER TABLE' d restore "$WORK/early.d
 	--until "$(sqlite3 "$WORK/late.db" 'SELECT seq FROM drover_backup')"
 rows_are 'SELECT count(*), count(DISTINCT v) FROM choices' 2:1 'whose conversions are not made twice'
 
+must backup enable "$WORK/repository"
+my 'UPDATE computed SET v = 15; DELETE FROM computed'
+run d search wal table:main.computed op:delete -o json
+deleted=$(j '$_->{matches}[0]{position}')
+my "ALTER TABLE computed DROP g, MODIFY v DECIMAL(5,2); ALTER TABLE computed MODIFY v VARCHAR(9)"
+run_is 0 'the continuous backup has the versions of tables too' d restore --before "$deleted" --into main -t computed --yes
+rows_are 'SELECT v FROM computed' 15.00 'so its rows take each step'
+
 my "DELETE FROM prices; ALTER TABLE prices MODIFY v DECIMAL(10,1)"
 must_write "$(printf 'ALTER TABLE prices RENAME v TO w; ALTER TABLE prices RENAME w TO v;%.0s' {1..100})"
 run_is 0 'only the last changes of a table are kept' into prices

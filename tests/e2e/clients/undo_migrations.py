@@ -234,7 +234,18 @@ def what_cannot_be_restored(sql):
                            ("TRUNCATE v", "table v was truncated since"), ("DROP TABLE v", "truncated")):
         sql(change)
         check_error(f"it refuses after {change}", attempt(undo, position), f"(?s)exit code 8.*{reason}")
+    check_error("it does not suggest a continuous backup that is off", attempt(undo, position),
+                "(?s)^(?!.*--before).*continuous backup is not enabled")
     check("a search shows TRUNCATE as it was written", search("truncate")[0]["values"], "TRUNCATE TABLE v")
+
+
+def keys_on_expressions(sql):
+    position = last_write(sql, "CREATE TABLE e(id INT PRIMARY KEY, n INT, UNIQUE KEY((n + 1)))",
+                          "INSERT INTO e VALUES(1, 1)", "UPDATE e SET n = 2")
+    sql("INSERT INTO e VALUES(2, 1)")
+    [row] = undo(position, status=(3,))["rows"]
+    check("the column behind a key on an expression is not shown", (row["old"], row["written"], row["left"]),
+          ({"n": 1}, {"n": 2}, "another row has its value in a unique key on an expression"))
 
 
 def narrowed_integers(sql):
@@ -268,8 +279,10 @@ def restores_that_alter_table_would_contradict(sessions):
             ("INT", "1", "ADD KEY((v + 1))", None),
             ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", None),
             ("INT AS (id * 2) STORED", "DEFAULT", "ADD n INT DEFAULT 4", None),
-            ("DECIMAL(9,1) AS (id / 3) STORED", "DEFAULT", "MODIFY v DECIMAL(9,3) AS (id / 3) STORED", None),
-            ("DECIMAL(5,1), g VARCHAR(9) AS (CONCAT(v)) STORED", "1.5, DEFAULT", "MODIFY v DECIMAL(7,3)", None),
+            ("DECIMAL(9,1) AS (id / 3) STORED", "DEFAULT", "MODIFY v DECIMAL(9,3) AS (id / 3) STORED",
+             None),
+            ("DECIMAL(5,1), g VARCHAR(9) AS (CONCAT(v)) STORED", "1.5, DEFAULT", "MODIFY v DECIMAL(7,3)",
+             None),
             ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED; MODIFY v INT",
              "cannot be converted"),
             ("INT, g BIGINT AS (v * 2) STORED", "3, DEFAULT", "MODIFY v BIGINT", None),
@@ -358,6 +371,7 @@ def main():
         random_histories(sessions, mysql)
     check("every kind of migration, undos and restores occurred", len(+seen), 12)
     what_cannot_be_restored(sessions[WRONG])
+    keys_on_expressions(sessions[WRONG])
     narrowed_integers(sessions[WRONG])
     rebuilt_by_hand(sessions[WRONG])
     restores_that_alter_table_would_contradict(sessions)
