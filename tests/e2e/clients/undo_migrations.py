@@ -184,7 +184,7 @@ def play(h):
     # Later writes have changed or moved the other rows of the backup.
     h.both(f"DELETE FROM {h.table} WHERE uid > {EARLY[-1]}")
     h.run(WRONG, f"DELETE FROM {h.table}")
-    if tolerate("the default of the new column|new or changed expression", cluster.run, "restore", backup,
+    if tolerate("the default of the new column", cluster.run, "restore", backup,
                 "--into", WRONG, "--table", first_name, "--yes", "--dry-run"):
         cluster.run("restore", backup, "--into", WRONG, "--table", first_name, "--yes", allowed=(0, 3))
         h.run(WRONG, f"DELETE FROM {h.table} WHERE uid > {EARLY[-1]}")
@@ -234,7 +234,18 @@ def what_cannot_be_restored(sql):
                            ("TRUNCATE v", "table v was truncated since"), ("DROP TABLE v", "truncated")):
         sql(change)
         check_error(f"it refuses after {change}", attempt(undo, position), f"(?s)exit code 8.*{reason}")
+    check_error("it does not suggest a continuous backup that is off", attempt(undo, position),
+                "(?s)^(?!.*--before).*continuous backup is not enabled")
     check("a search shows TRUNCATE as it was written", search("truncate")[0]["values"], "TRUNCATE TABLE v")
+
+
+def keys_on_expressions(sql):
+    position = last_write(sql, "CREATE TABLE e(id INT PRIMARY KEY, n INT, UNIQUE KEY((n + 1)))",
+                          "INSERT INTO e VALUES(1, 1)", "UPDATE e SET n = 2")
+    sql("INSERT INTO e VALUES(2, 1)")
+    [row] = undo(position, status=(3,))["rows"]
+    check("the column behind a key on an expression is not shown", (row["old"], row["written"], row["left"]),
+          ({"n": 1}, {"n": 2}, "another row has its value in a unique key on an expression"))
 
 
 def narrowed_integers(sql):
@@ -261,21 +272,31 @@ def rebuilt_by_hand(sql):
 def restores_that_alter_table_would_contradict(sessions):
     """A restore gives the row that the twin has, or refuses."""
     backup = os.path.join(work, "case.db")
+    for sql in sessions.values():
+        sql("SET time_zone = 'Europe/Berlin'")
     for column, value, migration, refusal in (
-            ("INT", "1", "ADD g INT AS (v + 1) STORED", "new or changed expression"),
-            ("INT", "1", "ADD KEY((v + 1))", "new or changed expression"),
-            ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", "changed expression"),
+            ("INT", "1", "ADD g INT AS (v + 1) STORED", None),
+            ("INT", "1", "ADD KEY((v + 1))", None),
+            ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", None),
             ("INT AS (id * 2) STORED", "DEFAULT", "ADD n INT DEFAULT 4", None),
             ("DECIMAL(9,1) AS (id / 3) STORED", "DEFAULT", "MODIFY v DECIMAL(9,3) AS (id / 3) STORED",
-             "changed expression"),
+             None),
             ("DECIMAL(5,1), g VARCHAR(9) AS (CONCAT(v)) STORED", "1.5, DEFAULT", "MODIFY v DECIMAL(7,3)",
-             "changed expression"),
+             None),
+            ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED; MODIFY v INT",
+             "cannot be converted"),
             ("INT, g BIGINT AS (v * 2) STORED", "3, DEFAULT", "MODIFY v BIGINT", None),
             ("INT", "1", "ADD n INT NOT NULL", "the default of the new column n"),
             ("INT", "1", "DROP v, ADD v INT DEFAULT 7", None),
-            ("INT", "2", "MODIFY v ENUM('3', '1', '2')", "cannot be converted"),
-            ("INT(5) ZEROFILL", "42", "MODIFY v VARCHAR(9)", "cannot be converted"),
-            ("VARCHAR(9) CHARSET latin1", "'é'", "MODIFY v VARBINARY(9)", "cannot be converted"),
+            ("INT", "2", "MODIFY v ENUM('3', '1', '2')", None),
+            ("INT(5) ZEROFILL", "42", "MODIFY v VARCHAR(9)", None),
+            ("VARCHAR(9) CHARSET latin1", "'é'", "MODIFY v VARBINARY(9)", None),
+            ("DECIMAL(10,3)", "1.449", "MODIFY v DECIMAL(10,2); MODIFY v DECIMAL(10,1)", None),
+            ("DECIMAL(10,3)", "1.449", "MODIFY v DECIMAL(10,1); MODIFY v DECIMAL(10,3)", None),
+            ("VARCHAR(9)", "'007'", "CHANGE v w INT; CHANGE w v VARCHAR(9)", None),
+            ("ENUM('7', '8')", "'8'", "MODIFY v INT", None),
+            ("DATETIME", "'2024-07-15 12:00'", "MODIFY v TIMESTAMP NULL", None),
+            ("TIMESTAMP NULL", "'2024-07-15 12:00'", "MODIFY v DATETIME", None),
             ("FLOAT", "1.1", "MODIFY v DOUBLE", None)):
         table = next(names)
         for sql in sessions.values():
@@ -283,8 +304,8 @@ def restores_that_alter_table_would_contradict(sessions):
             sql(f"INSERT INTO {table} VALUES(1, {value})")
         cluster.backup(WRONG, backup)
         sessions[WRONG](f"DELETE FROM {table}")
-        for sql in sessions.values():
-            sql(f"ALTER TABLE {table} {migration}")
+        for sql, change in itertools.product(sessions.values(), migration.split("; ")):
+            sql(f"ALTER TABLE {table} {change}")
         outcome = attempt(cluster.run, "restore", backup, "--into", WRONG, "--table", table, "--yes")
         what = f"a restore of {column} after {migration}"
         if refusal:
@@ -350,6 +371,7 @@ def main():
         random_histories(sessions, mysql)
     check("every kind of migration, undos and restores occurred", len(+seen), 12)
     what_cannot_be_restored(sessions[WRONG])
+    keys_on_expressions(sessions[WRONG])
     narrowed_integers(sessions[WRONG])
     rebuilt_by_hand(sessions[WRONG])
     restores_that_alter_table_would_contradict(sessions)
