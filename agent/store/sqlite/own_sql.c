@@ -102,6 +102,19 @@ int own_sql_run_kept(struct connection *c, const char *literal, const struct val
 	return code ? code : connection_finish(c, stmt, e);
 }
 
+int own_sql_describe(struct connection *c, const char *table, unsigned parts,
+		     struct table_description *d, struct err *e)
+{
+	bool before = c->internal;
+
+	c->internal = true;
+	int rc = describe_table(c->db, table, parts, d);
+	c->internal = before;
+	if (rc == SQLITE_NOMEM)
+		return err_set(e, ERR_NOMEM, "no memory to describe table %s", table);
+	return rc ? connection_error(c, e) : 0;
+}
+
 int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e)
 {
 	bool before = c->internal;

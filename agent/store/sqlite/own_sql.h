@@ -6,6 +6,7 @@
 #define DROVER_AGENT_STORE_SQLITE_OWN_SQL_H
 
 #include "agent/store/sqlite/connection.h"
+#include "common/sqlite/describe.h"
 
 int own_sql_run(struct connection *c, struct err *e, const char *format, ...);
 /* *ret_value is 0 if there is no row. */
@@ -23,6 +24,10 @@ int own_sql_kept(struct connection *c, const char *literal, sqlite3_stmt **ret_s
 /* Runs such a statement to its end. `params` has a value for each parameter. */
 int own_sql_run_kept(struct connection *c, const char *literal, const struct value *params,
 		     struct err *e);
+
+/* describe_table(), as the store's own statements. */
+int own_sql_describe(struct connection *c, const char *table, unsigned parts,
+		     struct table_description *d, struct err *e);
 
 /* 1: a row; 0: the end. */
 int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e);

@@ -51,6 +51,16 @@ int db_prepare(sqlite3 *db, const char *sql, sqlite3_stmt **ret_stmt, struct err
 	return sqlite3_prepare_v2(db, sql, -1, ret_stmt, NULL) == SQLITE_OK ? 0 : db_error(db, e);
 }
 
+int db_describe(sqlite3 *db, const char *table, unsigned parts, struct table_description *d,
+		struct err *e)
+{
+	int rc = describe_table(db, table, parts, d);
+
+	if (rc == SQLITE_NOMEM)
+		return err_set(e, ERR_NOMEM, "no memory to describe table %s", table);
+	return rc ? db_error(db, e) : 0;
+}
+
 int db_step(sqlite3_stmt *stmt, struct err *e)
 {
 	switch (sqlite3_step(stmt)) {

@@ -10,6 +10,7 @@
 
 #include "common/err.h"
 #include "common/proto/value.h"
+#include "common/sqlite/describe.h"
 
 #include <sqlite3.h>
 
@@ -30,6 +31,9 @@ int db_int(sqlite3 *db, const char *sql, int64_t *ret_number, struct err *e);
 /* db_exec and db_int with a format of sqlite3_mprintf. */
 int db_execf(sqlite3 *db, struct err *e, const char *format, ...);
 int db_intf(sqlite3 *db, int64_t *ret_number, struct err *e, const char *format, ...);
+/* describe_table() with the errors of this module. */
+int db_describe(sqlite3 *db, const char *table, unsigned parts, struct table_description *d,
+		struct err *e);
 
 /* The value points into the statement and is valid until the next step. */
 struct value db_column(sqlite3_stmt *stmt, int column);
