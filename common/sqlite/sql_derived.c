@@ -3,12 +3,12 @@
 #include "common/sql_token.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 #define NAME_BYTES 256
-#define COLUMNS_BYTES_MAX (1u << 20)
 #define INTEGER_DIGITS_MAX 18 /* a longer literal may be a real */
 /* Every library reads such a decimal as the nearest real. */
 #define EXACT_DIGITS_MAX 15
@@ -19,7 +19,7 @@ enum column_kind { NO_COLUMN, TEXT_COLUMN, OTHER_COLUMN, DERIVED_COLUMN };
 /* Rows that are older than their column take its default from the definition, as this library reads
  * it. Libraries differ in hexadecimal numbers, in TRUE as text, and in the last bit of long reals.
  */
-static bool default_depends(const char *value, bool is_text)
+static bool value_depends(const char *value, bool is_text)
 {
 	const char *point = strchr(value, '.');
 
@@ -32,65 +32,44 @@ static bool default_depends(const char *value, bool is_text)
 		(point && strlen(point + 1) > EXACT_SCALE_MAX));
 }
 
-#define IS_TEXT                                                                             \
-	"type NOT LIKE '%INT%' AND (type LIKE '%CHAR%' OR type LIKE '%CLOB%' OR type LIKE " \
-	"'%TEXT%')"
-#define BARE_DEFAULT "trim(dflt_value, '''\"()+- ')"
-
-bool sql_derived_default_depends(sqlite3 *db, const char *table, int column)
+/* Looks at the default without its quotes, parentheses and sign. With `trims_zeros`, also without
+ * the zeros at the end of a fraction, which change nothing. */
+static bool default_depends(const struct described_column *c, bool trims_zeros)
 {
-	/* Zeros at the end of a fraction change nothing. */
-	static const char sql[] =
-		"SELECT " IS_TEXT ", iif(v GLOB '*.*' AND v NOT LIKE '%e%', rtrim(v, '0'), v) FROM "
-		"(SELECT cid, type, " BARE_DEFAULT " v FROM pragma_table_xinfo(?1)) WHERE cid = ?2";
-	sqlite3_stmt *stmt = NULL;
-	bool depends = true;
+	static const char around[] = "'\"()+- ";
 
-	if (sqlite3_prepare_v2(db, sql, -1, &stmt, NULL) == SQLITE_OK &&
-	    sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC) == SQLITE_OK &&
-	    sqlite3_bind_int(stmt, 2, column) == SQLITE_OK && sqlite3_step(stmt) == SQLITE_ROW) {
-		const char *value = (const char *)sqlite3_column_text(stmt, 1);
-		depends = value && default_depends(value, sqlite3_column_int(stmt, 0));
-	}
-	sqlite3_finalize(stmt);
+	if (!c->default_sql)
+		return false;
+	char *value = strdup(c->default_sql + strspn(c->default_sql, around));
+	if (!value)
+		return true;
+	size_t n = strlen(value);
+	while (n && strchr(around, value[n - 1]))
+		value[--n] = 0;
+	if (trims_zeros && strchr(value, '.') && !strpbrk(value, "eE"))
+		while (value[n - 1] == '0')
+			value[--n] = 0;
+	bool depends = value_depends(value, c->affinity == AFFINITY_TEXT);
+	free(value);
 	return depends;
 }
 
-/* Appends each column's kind as one byte, and its name with a NUL. */
-static bool read_columns(sqlite3 *db, const char *table, struct buf *b)
+bool sql_derived_default_depends(const struct described_column *c)
 {
-	static const char sql[] =
-		"SELECT name, hidden, " IS_TEXT ", " BARE_DEFAULT " FROM pragma_table_xinfo(?1)";
-	sqlite3_stmt *stmt = NULL;
-	const char *name;
-	int rc = sqlite3_prepare_v2(db, sql, -1, &stmt, NULL);
-
-	if (rc == SQLITE_OK)
-		sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
-	while (stmt && (rc = sqlite3_step(stmt)) == SQLITE_ROW &&
-	       (name = (const char *)sqlite3_column_text(stmt, 0))) {
-		const char *value = (const char *)sqlite3_column_text(stmt, 3);
-		bool generated = sqlite3_column_int(stmt, 1), is_text = sqlite3_column_int(stmt, 2);
-		uint8_t kind = is_text ? TEXT_COLUMN : OTHER_COLUMN;
-		if (generated || (value && default_depends(value, is_text)))
-			kind = DERIVED_COLUMN;
-		buf_append(b, &kind, 1);
-		buf_append(b, name, strlen(name) + 1);
-	}
-	sqlite3_finalize(stmt);
-	return rc == SQLITE_DONE && buf_ok(b);
+	return default_depends(c, true);
 }
 
-static enum column_kind kind_of(struct slice columns, struct token t)
+static enum column_kind kind_of(const struct table_description *table, struct token t)
 {
 	char name[NAME_BYTES];
+	const struct described_column *c =
+		token_name(t, true, name, sizeof name) ? describe_column(table, name) : NULL;
 
-	if (!token_name(t, true, name, sizeof name))
+	if (!c)
 		return NO_COLUMN;
-	for (size_t at = 0; at < columns.n; at += strlen((const char *)columns.p + at) + 1)
-		if (strcasecmp((const char *)columns.p + at + 1, name) == 0)
-			return columns.p[at];
-	return NO_COLUMN;
+	if (c->storage != COLUMN_ORDINARY || default_depends(c, false))
+		return DERIVED_COLUMN;
+	return c->affinity == AFFINITY_TEXT ? TEXT_COLUMN : OTHER_COLUMN;
 }
 
 /* What one term of the key, or the WHERE clause, contains. */
@@ -127,9 +106,10 @@ static bool is_fraction(struct slice quoted)
 }
 
 /* Adds a token to the term. false: it is not known to be the same in every library. */
-static bool take(struct term *term, struct slice columns, struct token t, struct token next)
+static bool take(struct term *term, const struct table_description *table, struct token t,
+		 struct token next)
 {
-	enum column_kind kind = kind_of(columns, t);
+	enum column_kind kind = kind_of(table, t);
 
 	if (token_is_any(t, WORDS("AND", "OR", "NOT", "IS", "IN", "NULL", "ISNULL", "NOTNULL",
 				  "BETWEEN", "CASE", "WHEN", "THEN", "ELSE", "AS")))
@@ -160,7 +140,7 @@ static bool take(struct term *term, struct slice columns, struct token t, struct
 	       !(token_is_char(t, '-') && token_is_char(next, '>'));
 }
 
-static bool terms_depend(struct slice columns, struct slice sql)
+static bool terms_depend(const struct table_description *table, struct slice sql)
 {
 	struct term term = {0};
 	struct token t;
@@ -176,7 +156,7 @@ static bool terms_depend(struct slice columns, struct slice sql)
 		} else if (token_is_word(t, "COLLATE")) {
 			token_next(sql, &at);
 		} else if (!token_is_word(t, "WHERE") && !token_is_char(t, ';') &&
-			   !take(&term, columns, t, token_peek(sql, at))) {
+			   !take(&term, table, t, token_peek(sql, at))) {
 			return true;
 		}
 	}
@@ -185,10 +165,9 @@ static bool terms_depend(struct slice columns, struct slice sql)
 
 bool sql_derived_index_depends(sqlite3 *db, const char *table, struct slice sql)
 {
-	struct buf columns;
+	struct table_description d;
+	bool depends = describe_table(db, table, DESCRIBE_COLUMNS, &d) || terms_depend(&d, sql);
 
-	buf_init(&columns, COLUMNS_BYTES_MAX);
-	bool depends = !read_columns(db, table, &columns) || terms_depend(buf_slice(&columns), sql);
-	buf_done(&columns);
+	describe_done(&d);
 	return depends;
 }

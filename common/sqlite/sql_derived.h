@@ -6,9 +6,7 @@
 #ifndef DROVER_COMMON_SQLITE_SQL_DERIVED_H
 #define DROVER_COMMON_SQLITE_SQL_DERIVED_H
 
-#include "common/buf.h"
-
-#include <sqlite3.h>
+#include "common/sqlite/describe.h"
 
 /* Whether the entries of an index may depend on the library; true in doubt, or after an error. They
  * do not if the index only compares ordinary columns and applies simple string functions to TEXT
@@ -17,7 +15,7 @@
 bool sql_derived_index_depends(sqlite3 *db, const char *table, struct slice sql);
 
 /* Whether libraries may read a column's default differently in rows that are older than the column.
- * `column` counts from 0. true after an error. */
-bool sql_derived_default_depends(sqlite3 *db, const char *table, int column);
+ * true without memory. */
+bool sql_derived_default_depends(const struct described_column *c);
 
 #endif

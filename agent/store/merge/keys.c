@@ -135,21 +135,16 @@ static int start_counters(struct run *run, struct err *e)
 
 	for (size_t i = 0; i < s->autoincrement_n && !code; i++) {
 		const char *name = s->autoincrement[i];
-		char *key = NULL;
-		/* There is none if the word is only in a comment. */
-		code = own_sql_string(
-			run->c, &key, e,
-			"SELECT name FROM pragma_table_xinfo(%Q) WHERE pk AND NOT EXISTS("
-			"SELECT 1 FROM pragma_index_list(%Q) WHERE origin = 'pk')",
-			name, name);
-		if (!code && key)
+		struct table_description d;
+		code = own_sql_describe(run->c, name, DESCRIBE_ROWID, &d, e);
+		if (d.alias) /* there is none if the word is only in a comment */
 			code = own_sql_run(
 				run->c, e,
 				"INSERT INTO sqlite_sequence SELECT %Q, (SELECT ifnull(max("
 				"\"%w\"), 0) FROM \"%w\") WHERE %Q NOT IN (SELECT name FROM "
 				"sqlite_sequence)",
-				name, key, name, name);
-		sqlite3_free(key);
+				name, d.alias->name, name, name);
+		describe_done(&d);
 	}
 	sequences_forget(&run->ns->sequences);
 	return code;

@@ -98,13 +98,6 @@ static const char *const texts[MERGE_SQL_N] = {
 		"SELECT seq + 1 FROM sqlite_sequence WHERE name = '" MERGE_CONFLICTS "'",
 	[MERGE_CONFLICTS_DELETE] = "DELETE" OWN_CONFLICTS,
 	[MERGE_CONFLICTS_COUNT] = "SELECT count(DISTINCT id)" OWN_CONFLICTS,
-	/* The third column is target_column.countable, by SQLite's affinity rules. */
-	[MERGE_COLUMNS_GET] =
-		"SELECT name, pk, NOT pk AND (type LIKE '%INT%' OR NOT (type = '' OR type LIKE "
-		"'%CHAR%' OR type LIKE '%CLOB%' OR type LIKE '%TEXT%' OR type LIKE '%BLOB%' OR "
-		"type LIKE '%DATE%' OR type LIKE '%TIME%')) AND name COLLATE NOCASE NOT IN (SELECT "
-		"\"from\" FROM pragma_foreign_key_list(?1)), hidden, count(*) OVER (), type FROM "
-		"pragma_table_xinfo(?1) ORDER BY cid",
 	[MERGE_POLICIES_GET] =
 		"SELECT column_name, policy FROM " POLICIES " WHERE table_name = ?1 ORDER BY 1",
 	[MERGE_POLICY_PUT] = "REPLACE INTO " POLICIES " VALUES(?1, ?2, ?3)",

@@ -1,12 +1,11 @@
 #include "agent/store/merge/target.h"
 
-#include "common/sqlite/column.h"
 #include "agent/store/merge/policy.h"
 #include "agent/store/merge/time_columns.h"
 #include "agent/store/schema/conform.h"
+#include "agent/store/schema/references.h"
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "common/array.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
 
@@ -90,30 +89,49 @@ static bool allocate(struct target *s, size_t n)
 	return true;
 }
 
-static int add_column(struct namespace *ns, struct target *s, struct schema_table *t,
-		      sqlite3_stmt *row, struct err *e)
+static bool is_numeric(const struct described_column *c)
 {
-	if (!s->columns && !allocate(s, (size_t)sqlite3_column_int(row, 4)))
-		return no_memory(e);
-	int pk = sqlite3_column_int(row, 1);
-	if (pk) {
-		s->keys[pk - 1] = s->columns_n;
+	return c->affinity == AFFINITY_INTEGER ||
+	       (c->affinity > AFFINITY_TEXT && !strcasestr(c->type, "DATE") &&
+		!strcasestr(c->type, "TIME"));
+}
+
+static int add_column(struct namespace *ns, struct target *s, struct schema_table *t, struct err *e)
+{
+	const struct described_column *d = &t->described.columns[s->columns_n];
+
+	if (d->key) {
+		s->keys[d->key - 1] = s->columns_n;
 		s->keys_n++;
 	}
 
 	struct target_column *c = &s->columns[s->columns_n++];
-	if (!(c->name = own_sql_text(row, 0)))
+	if (!(c->name = sqlite3_mprintf("%s", d->name)))
 		return no_memory(e);
 	c->first_name = schema_log_first_name(&s->all->log, slice_str(s->name), slice_str(c->name));
 	c->has_time_name = time_columns_is_name(c->name);
-	c->generated = sqlite3_column_int(row, 3) != 0;
+	c->generated = d->storage != COLUMN_ORDINARY;
 	int code = conform_is_computed(&ns->schema, t, slice_str(c->name), &c->derived, e);
 	const struct my_type *type = code ? NULL : conform_declared(t, s->columns_n - 1);
-	c->format =
-		type ? column_format_of(*type)
-		     : FORMAT_SQLITE + column_affinity((const char *)sqlite3_column_text(row, 5));
+	c->format = type ? column_format_of(*type) : FORMAT_SQLITE + d->affinity;
 	c->derived |= c->generated;
-	c->countable = sqlite3_column_int(row, 2) && !c->derived;
+	c->countable = is_numeric(d) && !d->key && !c->derived;
+	return code;
+}
+
+/* The columns of foreign keys are not countable. */
+static int mark_foreign(struct connection *c, struct target *s, struct err *e)
+{
+	struct table_description d;
+	int code = own_sql_describe(c, s->name, DESCRIBE_FOREIGN_KEYS, &d, e);
+
+	for (uint32_t i = 0; i < d.foreign_keys_n; i++)
+		for (uint32_t k = 0; k < d.foreign_keys[i].columns_n; k++) {
+			int at = target_column(s, slice_str(d.foreign_keys[i].columns[k].from));
+			if (at >= 0)
+				s->columns[at].countable = false;
+		}
+	describe_done(&d);
 	return code;
 }
 
@@ -130,8 +148,6 @@ static const char *refusal_of(const struct schema_table *t)
 
 static int load(struct namespace *ns, struct target *s, struct schema_table *t, struct err *e)
 {
-	struct connection *c = &ns->connection;
-	sqlite3_stmt *stmt = NULL;
 	int code = relations_load(&ns->schema, t, e);
 
 	if (code)
@@ -141,10 +157,11 @@ static int load(struct namespace *ns, struct target *s, struct schema_table *t, 
 	s->rowid = t->rowid;
 	s->aliased = t->aliased;
 	s->hidden_rowid = t->hidden_rowid;
-	code = merge_sql_rows(ns, MERGE_COLUMNS_GET, slice_str(s->name), &stmt, e);
-	while (!code && (code = own_sql_step(c, stmt, e)) == 1)
-		code = add_column(ns, s, t, stmt, e);
-	sqlite3_reset(stmt);
+	code = allocate(s, t->described.columns_n) ? 0 : no_memory(e);
+	while (!code && s->columns_n < t->described.columns_n)
+		code = add_column(ns, s, t, e);
+	if (!code && ns->schema.references)
+		code = mark_foreign(&ns->connection, s, e);
 	return code ? code : policies_load(ns, s, e);
 }
 
@@ -200,16 +217,7 @@ int target_admit(const struct target *s, enum row_operation operation, struct er
 
 /* --- foreign keys --- */
 
-/* One row for each column of each foreign key that the table is a side of. */
-#define LINKS                                                                                      \
-	"SELECT m.name, f.\"table\", f.\"from\", coalesce(f.\"to\", (SELECT name FROM "            \
-	"pragma_table_xinfo(f.\"table\") WHERE pk = f.seq + 1), ''), count(*) OVER (PARTITION BY " \
-	"m.name, f.id) FROM sqlite_schema m, pragma_foreign_key_list(m.name) f WHERE m.type = "    \
-	"'table' AND m.sql LIKE '%%references%%' AND %s = %Q COLLATE NOCASE ORDER BY m.name, "     \
-	"f.id, f.seq"
-
 struct linking {
-	struct schema *schema;
 	struct connection *c;
 	struct target *s;
 	bool is_parent;
@@ -217,49 +225,27 @@ struct linking {
 	sqlite3_str *matches; /* … and on its parent p */
 };
 
-static const char *text_of(sqlite3_stmt *row, int column)
+static int add_part(struct linking *k, struct target_link *l, const struct reference *ref,
+		    struct err *e)
 {
-	const char *text = (const char *)sqlite3_column_text(row, column);
-
-	return text ? text : "";
-}
-
-static int add_part(struct linking *k, struct target_link *l, sqlite3_stmt *row, struct err *e)
-{
-	const char *parent = text_of(row, 1), *from = text_of(row, 2), *to = text_of(row, 3);
-	const char *collation = NULL;
-	struct conform_comparison how;
-	int column = target_column(k->s, slice_str(k->is_parent ? to : from));
+	const struct reference_part *p = &ref->parts[l->columns_n];
+	int column = target_column(k->s, slice_str(k->is_parent ? p->to : p->from));
 
 	if (column < 0)
-		return err_set(e, ERR_SQL, "foreign key mismatch between %s and %s",
-			       text_of(row, 0), parent);
-	if (conform_compares(k->schema, parent, to, &how, e))
-		return e->code;
+		return err_set(e, ERR_SQL, "foreign key mismatch between %s and %s", ref->child,
+			       ref->parent);
 	l->weights[l->columns_n] =
-		(uint8_t)(how.weights || !how.pads ? how.weights
-						   : WEIGHTS_CODE_POINTS + WEIGHTS_PAD);
+		(uint8_t)(p->how.weights || !p->how.pads ? p->how.weights
+							 : WEIGHTS_CODE_POINTS + WEIGHTS_PAD);
 	l->columns[l->columns_n++] = (uint32_t)column;
-	buf_printf(&l->key, "%s.%s,", parent, to);
-	sqlite3_str_appendf(k->matches, " AND p.\"%w\"%s = +c.\"%w\"", to,
-			    how.weights ? weights_clause(how.weights) : "", from);
-	if (!k->is_parent) {
-		int64_t to_rowid = 0;
-		sqlite3_str_appendf(k->orphan, " AND c.\"%w\" NOT NULL", from);
-		int code = own_sql_int(
-			k->c, &to_rowid, e,
-			"SELECT pk FROM pragma_table_xinfo(%Q) WHERE name = %Q COLLATE NOCASE AND "
-			"NOT EXISTS(SELECT 1 FROM pragma_index_list(%Q) WHERE origin = 'pk')",
-			parent, to, parent);
-		l->to_rowid = to_rowid && l->columns_n == 1;
-		return code;
-	}
-	sqlite3_table_column_metadata(k->c->db, "main", parent, to, NULL, &collation, NULL, NULL,
-				      NULL);
-	if (how.weights)
-		collation = weights_name(how.weights);
-	sqlite3_str_appendf(k->orphan, " AND c.\"%w\" = ? COLLATE \"%w\"", from,
-			    collation ? collation : "BINARY");
+	buf_printf(&l->key, "%s.%s,", ref->parent, p->to);
+	sqlite3_str_appendf(k->matches, " AND p.\"%w\"%s = +c.\"%w\"", p->to,
+			    p->how.weights ? weights_clause(p->how.weights) : "", p->from);
+	if (k->is_parent)
+		sqlite3_str_appendf(k->orphan, " AND c.\"%w\" = ? COLLATE \"%w\"", p->from,
+				    p->collation);
+	else
+		sqlite3_str_appendf(k->orphan, " AND c.\"%w\" NOT NULL", p->from);
 	return 0;
 }
 
@@ -284,49 +270,63 @@ static int prepare_check(struct linking *k, struct target_link *l, const char *c
 			       sqlite3_str_value(k->matches));
 }
 
-/* `rows` is at the link's first column, and is left at its last. */
-static int read_link(struct linking *k, struct target_link *l, sqlite3_stmt *rows, struct err *e)
+static int make_link(struct linking *k, struct target_link *l, const struct reference *ref,
+		     struct err *e)
 {
-	uint32_t n = (uint32_t)sqlite3_column_int(rows, 4);
+	struct table_description parent = {0};
 
-	*l = (struct target_link){.other = own_sql_text(rows, k->is_parent ? 0 : 1),
-				  .columns = calloc(n, sizeof *l->columns),
-				  .weights = calloc(n, 1)};
+	*l = (struct target_link){
+		.other = sqlite3_mprintf("%s", k->is_parent ? ref->child : ref->parent),
+		.columns = calloc(ref->parts_n, sizeof *l->columns),
+		.weights = calloc(ref->parts_n, 1)};
 	buf_init(&l->key, SIZE_MAX);
 	sqlite3_str_reset(k->orphan);
 	sqlite3_str_reset(k->matches);
-	int code = l->other && l->columns && l->weights ? add_part(k, l, rows, e) : no_memory(e);
-	while (!code && l->columns_n < n && (code = own_sql_step(k->c, rows, e)) == 1)
-		code = add_part(k, l, rows, e);
-	return code ? code : prepare_check(k, l, text_of(rows, 0), text_of(rows, 1), e);
+	int code = l->other && l->columns && l->weights ? 0 : no_memory(e);
+	while (!code && l->columns_n < ref->parts_n)
+		code = add_part(k, l, ref, e);
+	if (!code && !k->is_parent && ref->parts_n == 1)
+		code = own_sql_describe(k->c, ref->parent, DESCRIBE_ROWID, &parent, e);
+	l->to_rowid = parent.alias && parent.alias == describe_column(&parent, ref->parts[0].to);
+	describe_done(&parent);
+	return code ? code : prepare_check(k, l, ref->child, ref->parent, e);
 }
 
-static int read_links(struct linking *k, struct target_link **links, uint32_t *n, struct err *e)
+/* A list of references begins with the one that was read last, and links have the opposite order.
+ */
+static int add_links(struct linking *k, const struct reference *ref, struct target_link **links,
+		     uint32_t *n, struct err *e)
 {
-	sqlite3_stmt *rows = NULL;
-	int code = own_sql_prepare(k->c, &rows, e, LINKS, k->is_parent ? "f.\"table\"" : "m.name",
-				   k->s->name);
+	uint32_t count = 0;
+	int code = 0;
 
-	while (own_sql_next(k->c, rows, &code, e))
-		code = ARRAY_GROW(*links, *n) ? read_link(k, &(*links)[(*n)++], rows, e)
-					      : no_memory(e);
-	sqlite3_finalize(rows);
+	for (const struct reference *r = ref; r; r = r->next)
+		count++;
+	if (!(*links = calloc(count + 1, sizeof **links)))
+		return no_memory(e);
+	for (*n = count; ref && !code; ref = ref->next)
+		code = make_link(k, &(*links)[--count], ref, e);
 	return code;
 }
 
 int target_load_links(struct targets *all, struct target *s, struct err *e)
 {
-	if (s->has_links || !all->ns->schema.references)
+	struct schema *schema = &all->ns->schema;
+	struct schema_table *t = NULL;
+
+	if (s->has_links || !schema->references)
 		return 0;
-	struct linking k = {.schema = &all->ns->schema,
-			    .c = &all->ns->connection,
+	int code = schema_table(schema, s->name, &t, e);
+	if (code || !t || (code = references_load(schema, t, e)))
+		return code;
+	struct linking k = {.c = &all->ns->connection,
 			    .s = s,
 			    .orphan = sqlite3_str_new(NULL),
 			    .matches = sqlite3_str_new(NULL)};
-	int code = read_links(&k, &s->parents, &s->parents_n, e);
+	code = add_links(&k, t->references->to_parents, &s->parents, &s->parents_n, e);
 	k.is_parent = true;
 	if (!code)
-		code = read_links(&k, &s->children, &s->children_n, e);
+		code = add_links(&k, t->references->from_children, &s->children, &s->children_n, e);
 	sqlite3_free(sqlite3_str_finish(k.orphan));
 	sqlite3_free(sqlite3_str_finish(k.matches));
 	s->has_links = code == 0;

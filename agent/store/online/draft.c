@@ -37,7 +37,7 @@ static int read_key(struct draft *d, const char *index, struct err *e)
 	index_key_done(&d->key);
 	if (d->script->copies || d->script->has_checks || !index[0])
 		return 0;
-	return index_key_read(&d->key, &d->indexer, index, d->result.rowid, e);
+	return index_key_read(&d->key, &d->indexer, d->result.name, index, d->result.rowid, e);
 }
 
 static int create_index(struct draft *d, struct connection *c, struct slice text, const char *name,

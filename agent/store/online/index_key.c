@@ -1,23 +1,12 @@
 #include "agent/store/online/index_key.h"
 
 #include "agent/store/sqlite/own_sql.h"
-#include "common/array.h"
 #include "common/mysql/weights_prefix.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
-
-/* SQLite stores the whole numbers of a REAL column as integers, which a query does not show. */
-enum { NAME, COLLATION, DESCENDS, NEEDS_SQLITE };
-#define COLUMNS                                                                                  \
-	"SELECT coalesce(x.name, %Q), x.coll, x.\"desc\", x.cid = -2 OR c.type LIKE '%%REAL%%' " \
-	"OR c.type LIKE '%%FLOA%%' OR c.type LIKE '%%DOUB%%' "                                   \
-	"FROM sqlite_schema s, pragma_index_list(s.tbl_name) l, pragma_index_xinfo(l.name) x "   \
-	"LEFT JOIN pragma_table_xinfo(s.tbl_name) c ON c.cid = x.cid "                           \
-	"WHERE s.name = %Q COLLATE NOCASE AND l.name = s.name AND NOT l.\"unique\" "             \
-	"AND NOT l.partial ORDER BY x.seqno"
 
 struct index_column {
 	enum weights weights;
@@ -28,35 +17,36 @@ struct index_column {
 static const uint8_t ranks[] = {
 	[VALUE_NULL] = 0, [VALUE_INT] = 1, [VALUE_REAL] = 1, [VALUE_TEXT] = 2, [VALUE_BLOB] = 3};
 
-int index_key_read(struct index_key *k, struct connection *c, const char *index, const char *rowid,
-		   struct err *e)
+int index_key_read(struct index_key *k, struct connection *c, const char *table, const char *index,
+		   const char *rowid, struct err *e)
 {
 	sqlite3_str *values = sqlite3_str_new(NULL);
-	sqlite3_stmt *row = NULL;
-	bool simple = true, has_memory = true;
-	int code = own_sql_prepare(c, &row, e, COLUMNS, rowid, index);
+	struct table_description d;
+	int code = own_sql_describe(c, table, DESCRIBE_COLUMNS | DESCRIBE_INDEXES, &d, e);
+	const struct described_index *x = describe_index(&d, index);
+	bool simple = x && !x->unique && !x->partial && !x->has_expression;
 
-	*k = (struct index_key){0};
-	while (simple && own_sql_next(c, row, &code, e)) {
-		const char *name = (const char *)sqlite3_column_text(row, NAME);
-		const char *collation = (const char *)sqlite3_column_text(row, COLLATION);
-		has_memory = name && collation && ARRAY_GROW(k->columns, k->n);
-		if (!has_memory)
-			break;
-		struct index_column column = {weights_named(collation),
-					      sqlite3_stricmp(collation, "NOCASE") == 0,
-					      sqlite3_column_int(row, DESCENDS)};
-		simple = !sqlite3_column_int(row, NEEDS_SQLITE) &&
-			 (column.weights || column.nocase ||
-			  sqlite3_stricmp(collation, "BINARY") == 0);
-		sqlite3_str_appendf(values, "%s\"%w\"", k->n ? "," : "", name);
-		k->columns[k->n++] = column;
+	*k = (struct index_key){.columns =
+					simple ? calloc(x->columns_n, sizeof *k->columns) : NULL};
+	for (; simple && k->columns && k->n < x->columns_n; k->n++) {
+		const struct indexed_column *part = &x->columns[k->n];
+		struct index_column column = {weights_named(part->collation),
+					      sqlite3_stricmp(part->collation, "NOCASE") == 0,
+					      part->descending};
+		/* SQLite stores the whole numbers of a REAL column as integers, which a query does
+		 * not show. */
+		bool real = part->column >= 0 && d.columns[part->column].affinity == AFFINITY_REAL;
+		simple = !real && (column.weights || column.nocase ||
+				   sqlite3_stricmp(part->collation, "BINARY") == 0);
+		sqlite3_str_appendf(values, "%s\"%w\"", k->n ? "," : "",
+				    part->name ? part->name : rowid);
+		k->columns[k->n] = column;
 	}
-	sqlite3_finalize(row);
+	describe_done(&d);
 	k->values = sqlite3_str_finish(values);
-	if (!has_memory || (k->n && !k->values))
+	if (simple && !k->values)
 		return err_set(e, ERR_NOMEM, "no memory for the columns of %s", index);
-	return code ? code : simple && k->n > 0;
+	return code ? code : simple;
 }
 
 void index_key_done(struct index_key *k)

@@ -20,8 +20,8 @@ struct index_key {
 
 /* `rowid` is a name for the table's rowid. Returns 1 if the index exists and is simple. Call
  * index_key_done() in any case. */
-int index_key_read(struct index_key *k, struct connection *c, const char *index, const char *rowid,
-		   struct err *e);
+int index_key_read(struct index_key *k, struct connection *c, const char *table, const char *index,
+		   const char *rowid, struct err *e);
 void index_key_done(struct index_key *k);
 
 /* Compares two entries that are encoded with value_put(). */

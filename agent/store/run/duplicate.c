@@ -22,25 +22,6 @@ struct search {
 	size_t len;
 };
 
-static bool add_column(struct run *run, const char *column, struct search *s)
-{
-	static const char sql[] =
-		"SELECT count(*) << 16 | count(*) FILTER (WHERE x.hidden <> 2) FROM "
-		"pragma_table_xinfo(%Q) x, pragma_table_xinfo(%Q) c WHERE c.name = %Q AND "
-		"x.cid < c.cid";
-	const char *type = NULL;
-	int64_t place = 0;
-
-	if (sqlite3_table_column_metadata(run->c->db, "main", s->table, column, &type, NULL, NULL,
-					  NULL, NULL) ||
-	    own_sql_int(run->c, &place, NULL, sql, s->table, s->table, column))
-		return false;
-	snprintf(s->types[s->n], TYPE_MAX, "%s", type ? type : "");
-	s->declared[s->n] = (uint16_t)(place >> 16);
-	s->stored[s->n++] = (uint16_t)place;
-	return true;
-}
-
 /* Reads "t.a, t.b" on the assumption that the table's name has `table_n` bytes. */
 static bool read_columns(struct run *run, const char *names, size_t table_n, struct search *s)
 {
@@ -59,8 +40,12 @@ static bool read_columns(struct run *run, const char *names, size_t table_n, str
 		end = strstr(at, separator);
 		slice_copy(end ? slice_of(at, (size_t)(end - at)) : slice_str(at), column,
 			   sizeof column);
-		if (!add_column(run, column, s))
+		const struct described_column *c = describe_column(&t->described, column);
+		if (!c)
 			return false;
+		snprintf(s->types[s->n], TYPE_MAX, "%s", c->type);
+		s->declared[s->n] = (uint16_t)(c - t->described.columns);
+		s->stored[s->n++] = (uint16_t)c->stored_at;
 	}
 	return true;
 }

@@ -175,7 +175,7 @@ static int find_children(struct foreign *f, struct reference *ref, struct hook_r
 {
 	struct run *run = f->run;
 	bool deletes = after->op == SQLITE_DELETE;
-	bool restricts = (deletes ? ref->on_delete : ref->on_update) == REFERENCE_RESTRICT;
+	bool restricts = (deletes ? ref->on_delete : ref->on_update) == FOREIGN_RESTRICT;
 	sqlite3_stmt *stmt;
 
 	if (restricts && !(run->r->sql->flags & SQL_COUNT_CHANGED))

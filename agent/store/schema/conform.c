@@ -48,34 +48,21 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory to convert values to their columns' types");
 }
 
-static struct slice keep(struct conform_types *types, sqlite3_stmt *stmt, int column)
+static int read_note(const struct schema_table *t, const char *sql, struct conform_types *types,
+		     struct err *e)
 {
-	return ast_keep(&types->memory, value_of_column(stmt, column).s);
-}
+	size_t n = t->described.columns_n;
+	struct slice kept = ast_keep(&types->memory, slice_str(sql));
+	struct slice *names = ast_allocate(&types->memory, n * sizeof *names);
 
-/* Each row has the table's definition, its number of columns and the name of one. */
-static int read_definition(struct connection *c, sqlite3_stmt *stmt, struct slice name,
-			   struct conform_types *types, struct err *e)
-{
-	struct slice sql = {0}, *names = NULL;
-	size_t n = 0;
-	int rc;
-
-	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		if (!names) {
-			size_t all = (size_t)sqlite3_column_int(stmt, 1);
-			sql = keep(types, stmt, 0);
-			names = ast_allocate(&types->memory, all * sizeof *names);
-			types->converts = ast_allocate(&types->memory, all);
-			if (types->converts)
-				memset(types->converts, 0, all);
-		}
-		if (!sql.p || !names || !types->converts || !(names[n++] = keep(types, stmt, 2)).p)
-			return no_memory(e);
-	}
-	if (rc != SQLITE_DONE)
-		return connection_error(c, e);
-	rc = n ? my_table_of_note(sql, name, names, n, &types->memory, &types->table, e) : 0;
+	types->converts = ast_allocate(&types->memory, n);
+	if (!kept.p || !names || !types->converts)
+		return no_memory(e);
+	memset(types->converts, 0, n);
+	for (size_t i = 0; i < n; i++)
+		names[i] = slice_str(t->described.columns[i].name);
+	int rc = my_table_of_note(kept, slice_str(t->name), names, n, &types->memory, &types->table,
+				  e);
 	types->declared_n = rc == 1 ? types->table.columns_n : 0;
 	if (rc != 1 || types->table.legacy)
 		types->table.columns_n = 0;
@@ -86,22 +73,17 @@ static int load(struct connection *c, struct schema_table *t, struct err *e)
 {
 	struct conform_types *types = calloc(1, sizeof *types);
 	bool internal = c->internal;
-	sqlite3_stmt *stmt = NULL;
+	char *sql = NULL;
 
 	if (!types)
 		return no_memory(e);
-	int code = connection_prepare(c,
-				      "SELECT sql, count(*) OVER (), c.name "
-				      "FROM sqlite_schema m, pragma_table_xinfo(?1) c "
-				      "WHERE m.type='table' AND m.name=?1 AND " MARKS_HAS_NOTE
-				      " ORDER BY cid",
-				      &stmt, e);
 	c->internal = true;
-	if (!code && sqlite3_bind_text(stmt, 1, t->name, -1, SQLITE_STATIC) != SQLITE_OK)
-		code = no_memory(e);
-	if (!code)
-		code = read_definition(c, stmt, slice_str(t->name), types, e);
-	sqlite3_finalize(stmt);
+	int code = own_sql_string(
+		c, &sql, e, "SELECT sql FROM sqlite_schema m WHERE type='table' AND name=%Q AND %s",
+		t->name, MARKS_HAS_NOTE);
+	if (sql)
+		code = read_note(t, sql, types, e);
+	sqlite3_free(sql);
 	c->internal = internal;
 	if (code)
 		conform_types_free(types);

@@ -97,21 +97,19 @@ int gate_admit_added(const struct sqlite_gate *gate, struct connection *c, const
 {
 	uint32_t own = sqlite_library_own().version / 1000 * 1000;
 	struct sqlite_need same = {.since = own > SQLITE_OLDEST ? own : 0, .until = own + 1000};
-	int64_t columns_n = 0;
-	bool before = c->internal, depends = false;
+	struct table_description d = {0};
+	int64_t has_rows = 0;
+	bool depends = false;
 	struct err ignored;
 
 	if (!gate->admit || gate->admit(gate->ctx, &same, &ignored) == 0)
 		return 0;
-	c->internal = true;
-	int code = own_sql_int(c, &columns_n, e,
-			       "SELECT count(*) FROM pragma_table_xinfo(%Q) WHERE EXISTS(SELECT 1 "
-			       "FROM main.\"%w\")",
-			       table, table);
-	for (int at = first < 0 ? (int)columns_n - 1 : first; !code && at >= 0 && at < columns_n;
-	     at++)
-		depends |= sql_derived_default_depends(c->db, table, at);
-	c->internal = before;
+	int code = own_sql_int(c, &has_rows, e, "SELECT 1 FROM main.\"%w\"", table);
+	if (has_rows)
+		code = own_sql_describe(c, table, DESCRIBE_COLUMNS, &d, e);
+	for (uint32_t at = first < 0 ? d.columns_n - 1 : (uint32_t)first; at < d.columns_n; at++)
+		depends |= sql_derived_default_depends(&d.columns[at]);
+	describe_done(&d);
 	if (!depends)
 		return code;
 	return err_set(e, ERR_UNSUPPORTED,

@@ -10,9 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* The first column is the client, the others are "r table", "w table" or "a *" (all tables). */
-#define COLUMNS "PRAGMA main.table_info(%Q)"
-#define TEXT "SELECT sql FROM main.sqlite_schema WHERE rowid=?1"
+#define TEXT "SELECT sql FROM main.sqlite_schema WHERE rowid=%lld"
 
 static bool is_part(uint8_t byte)
 {
@@ -57,13 +55,6 @@ static bool is_held(const struct schema *s, const char *table, const struct held
 	return false;
 }
 
-static const char *text_at(sqlite3_stmt *stmt, int column)
-{
-	const char *text = (const char *)sqlite3_column_text(stmt, column);
-
-	return text ? text : "";
-}
-
 /* Extends a lock to the tables that hold its rows: all of them, those that a view's text names, or
  * the shadow tables of a virtual table. `view`: that text, or NULL. */
 static int add_parts(struct schema *s, struct held h, const char *view, struct err *e)
@@ -86,15 +77,13 @@ static int add_parts(struct schema *s, struct held h, const char *view, struct e
 
 static int add_view_parts(struct schema *s, struct held h, int64_t rowid, struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
-	int code = connection_prepare(s->connection, TEXT, &stmt, e);
+	char *sql = NULL;
+	int code = own_sql_string(s->connection, &sql, e, TEXT, (long long)rowid);
 
-	if (code)
-		return code;
-	sqlite3_bind_int64(stmt, 1, rowid);
-	code = sqlite3_step(stmt) == SQLITE_ROW ? add_parts(s, h, text_at(stmt, 0), e)
-						: connection_error(s->connection, e);
-	sqlite3_finalize(stmt);
+	if (!code)
+		code = sql ? add_parts(s, h, sql, e)
+			   : err_set(e, ERR_SQL, "cannot read the locked view %s", h.name);
+	sqlite3_free(sql);
 	return code;
 }
 
@@ -130,20 +119,18 @@ static int extend_all(struct schema *s, struct err *e)
 	return code;
 }
 
+/* The first column is the client, the others are "r table", "w table" or "a *" (all tables). */
 static int add_listed(struct schema *s, const char *table, struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
-	uint64_t client = 0;
-	int code = own_sql_prepare(s->connection, &stmt, e, COLUMNS, table);
+	struct table_description d;
+	int code = own_sql_describe(s->connection, table, DESCRIBE_COLUMNS, &d, e);
 
-	while (own_sql_next(s->connection, stmt, &code, e)) {
-		const char *name = text_at(stmt, 1);
-		if (sqlite3_column_int(stmt, 0) == 0)
-			client = strtoull(name, NULL, 16);
-		else
-			code = add(s, name[0], strlen(name) > 2 ? name + 2 : "", client, e);
+	for (uint32_t i = 1; i < d.columns_n && !code; i++) {
+		const char *name = d.columns[i].name;
+		code = add(s, name[0], strlen(name) > 2 ? name + 2 : "",
+			   strtoull(d.columns[0].name, NULL, 16), e);
 	}
-	sqlite3_finalize(stmt);
+	describe_done(&d);
 	return code;
 }
 

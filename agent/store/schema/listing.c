@@ -341,27 +341,15 @@ bool listing_has_trigger(const struct listing *l, const char *table)
 
 static int read_parents(struct listed *row, struct connection *c, struct err *e)
 {
-	char *sql = sqlite3_mprintf("PRAGMA main.foreign_key_list(%Q)", row->name);
-	uint64_t *parents = malloc(sizeof *parents);
-	sqlite3_stmt *stmt = NULL;
-	uint32_t n = 0;
-	int code = sql && parents ? connection_prepare(c, sql, &stmt, e) : no_memory(e);
+	struct table_description d;
+	int code = own_sql_describe(c, row->name, DESCRIBE_FOREIGN_KEYS, &d, e);
 
-	while (own_sql_next(c, stmt, &code, e)) {
-		if (ARRAY_GROW(parents, n))
-			parents[n++] = table_hash(text_at(stmt, 2));
-		else
-			code = no_memory(e);
-	}
-	sqlite3_finalize(stmt);
-	sqlite3_free(sql);
-	if (code) {
-		free(parents);
-		return code;
-	}
-	row->parents = parents;
-	row->parents_n = n;
-	return 0;
+	if (!code && !(row->parents = calloc(d.foreign_keys_n + 1, sizeof *row->parents)))
+		code = no_memory(e);
+	for (uint32_t i = 0; i < d.foreign_keys_n && !code; i++)
+		row->parents[row->parents_n++] = table_hash(d.foreign_keys[i].parent);
+	describe_done(&d);
+	return code;
 }
 
 int listing_next_child(struct listing *l, struct connection *c, const char *table,
@@ -370,11 +358,9 @@ int listing_next_child(struct listing *l, struct connection *c, const char *tabl
 	const uint32_t refers = LISTED_TABLE | LISTED_REFERENCES;
 	uint64_t hash = table_hash(table);
 	size_t at = *child ? (size_t)(*child - l->rows) + 1 : 0;
-	bool before = c->internal;
 	int code = 0;
 
 	*child = NULL;
-	c->internal = true;
 	for (; at < l->n && !code && !*child; at++) {
 		struct listed *row = &l->rows[at];
 		if ((row->flags & refers) != refers)
@@ -385,6 +371,5 @@ int listing_next_child(struct listing *l, struct connection *c, const char *tabl
 			if (row->parents[i] == hash)
 				*child = row;
 	}
-	c->internal = before;
 	return code;
 }

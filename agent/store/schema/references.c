@@ -1,20 +1,10 @@
 #include "agent/store/schema/references.h"
 
-#include "agent/store/schema/conform.h"
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "common/array.h"
 
 #include <stdlib.h>
 #include <strings.h>
-
-/* One row for each column of each foreign key. */
-#define PARTS                                                                                 \
-	"SELECT f.id, f.\"table\", f.on_delete, f.on_update, f.\"from\", coalesce(f.\"to\", " \
-	"(SELECT name FROM pragma_table_xinfo(f.\"table\") WHERE pk = f.seq + 1), ''), "      \
-	"iif('SET DEFAULT' IN (f.on_delete, f.on_update), (SELECT dflt_value FROM "           \
-	"pragma_table_xinfo(?1) WHERE name = f.\"from\" COLLATE NOCASE), NULL) "              \
-	"FROM pragma_foreign_key_list(?1) f WHERE ?2 IS NULL OR f.\"table\" = ?2 COLLATE NOCASE"
 
 static int no_memory(struct err *e)
 {
@@ -29,7 +19,6 @@ static void free_list(struct reference *ref)
 			sqlite3_free(ref->parts[i].from);
 			sqlite3_free(ref->parts[i].to);
 			sqlite3_free(ref->parts[i].declared);
-			sqlite3_free(ref->parts[i].fallback);
 		}
 		for (int i = 0; i < REFERENCE_QUERIES_N; i++)
 			sqlite3_finalize(ref->queries[i]);
@@ -54,81 +43,58 @@ void references_free(struct references *all)
 struct loading {
 	struct schema *s;
 	struct record_table def; /* of the table that gets the references */
-	sqlite3_stmt *parts;
 };
 
-static enum reference_action action_at(sqlite3_stmt *row, int column)
+static int add_part(struct loading *g, struct reference *ref, const struct foreign_column *c,
+		    bool is_parent, struct err *e)
 {
-	struct slice text = value_of_column(row, column).s;
-
-	return slice_eq(text, slice_str("CASCADE"))	  ? REFERENCE_CASCADE
-	       : slice_eq(text, slice_str("SET NULL"))	  ? REFERENCE_SET_NULL
-	       : slice_eq(text, slice_str("SET DEFAULT")) ? REFERENCE_SET_DEFAULT
-							  : REFERENCE_RESTRICT;
-}
-
-static int add_reference(struct reference **list, const char *child, sqlite3_stmt *row,
-			 struct err *e)
-{
-	struct reference *ref = malloc(sizeof *ref);
-
-	if (!ref)
-		return no_memory(e);
-	*ref = (struct reference){.next = *list,
-				  .child = sqlite3_mprintf("%s", child),
-				  .parent = own_sql_text(row, 1),
-				  .number = sqlite3_column_int(row, 0),
-				  .on_delete = action_at(row, 2),
-				  .on_update = action_at(row, 3)};
-	ref->id = table_hash(child) + (uint64_t)ref->number;
-	*list = ref;
-	return ref->child && ref->parent ? 0 : no_memory(e);
-}
-
-static int add_part(struct loading *g, struct reference *ref, bool is_parent, struct err *e)
-{
-	const char *fallback = (const char *)sqlite3_column_text(g->parts, 6), *declared = NULL;
-	struct conform_comparison how;
-
-	if (!ARRAY_GROW(ref->parts, ref->parts_n))
-		return no_memory(e);
+	const char *declared = describe_collation(g->s->connection->db, ref->parent, c->to);
 	struct reference_part *p = &ref->parts[ref->parts_n++];
-	*p = (struct reference_part){.from = own_sql_text(g->parts, 4),
-				     .to = own_sql_text(g->parts, 5),
-				     .fallback =
-					     sqlite3_mprintf("%s", fallback ? fallback : "NULL")};
-	if (!p->from || !p->to || !p->fallback)
+
+	*p = (struct reference_part){
+		.from = sqlite3_mprintf("%s", c->from),
+		.to = sqlite3_mprintf("%s", c->to),
+		.declared = sqlite3_mprintf("%s", declared ? declared : "BINARY"),
+		.column = relations_column(&g->def, is_parent ? c->to : c->from)};
+	if (!p->from || !p->to || !p->declared)
 		return no_memory(e);
-	sqlite3_table_column_metadata(g->s->connection->db, "main", ref->parent, p->to, NULL,
-				      &declared, NULL, NULL, NULL);
-	p->column = relations_column(&g->def, is_parent ? p->to : p->from);
 	ref->incomplete |= !declared || p->column == RELATIONS_NO_COLUMN;
-	if (!(p->declared = sqlite3_mprintf("%s", declared ? declared : "BINARY")))
-		return no_memory(e);
-	int code = conform_compares(g->s, ref->parent, p->to, &how, e);
-	if (code)
-		return code;
-	p->collation = how.weights ? weights_name(how.weights) : p->declared;
-	ref->collated |= how.weights || how.pads;
-	return 0;
+	int code = conform_compares(g->s, ref->parent, p->to, &p->how, e);
+	p->collation = p->how.weights ? weights_name(p->how.weights) : p->declared;
+	ref->collated |= p->how.weights || p->how.pads;
+	return code;
 }
 
 /* Adds the child's foreign keys to the list; only those to `parent`, unless that is NULL. */
 static int read_keys(struct loading *g, const char *child, const char *parent,
 		     struct reference **list, struct err *e)
 {
-	int code, number = -1;
+	struct table_description d;
+	int code = own_sql_describe(g->s->connection, child, DESCRIBE_PARENT_KEYS, &d, e);
 
-	sqlite3_bind_text(g->parts, 1, child, -1, SQLITE_STATIC);
-	sqlite3_bind_text(g->parts, 2, parent, -1, SQLITE_STATIC);
-	while ((code = own_sql_step(g->s->connection, g->parts, e)) == 1) {
-		bool begins = sqlite3_column_int(g->parts, 0) != number;
-		number = sqlite3_column_int(g->parts, 0);
-		if ((begins && (code = add_reference(list, child, g->parts, e))) ||
-		    (code = add_part(g, *list, parent != NULL, e)))
+	for (uint32_t number = 0; number < d.foreign_keys_n && !code; number++) {
+		const struct described_foreign_key *f = &d.foreign_keys[number];
+		if (parent && sqlite3_stricmp(f->parent, parent) != 0)
+			continue;
+		struct reference *ref = malloc(sizeof *ref);
+		if (!ref) {
+			code = no_memory(e);
 			break;
+		}
+		*ref = (struct reference){.next = *list,
+					  .child = sqlite3_mprintf("%s", child),
+					  .parent = sqlite3_mprintf("%s", f->parent),
+					  .number = (int)number,
+					  .id = table_hash(child) + number,
+					  .on_delete = f->on_delete,
+					  .on_update = f->on_update,
+					  .parts = calloc(f->columns_n, sizeof *ref->parts)};
+		*list = ref;
+		code = ref->child && ref->parent && ref->parts ? 0 : no_memory(e);
+		for (uint32_t i = 0; i < f->columns_n && !code; i++)
+			code = add_part(g, ref, &f->columns[i], parent != NULL, e);
 	}
-	sqlite3_reset(g->parts);
+	describe_done(&d);
 	return code;
 }
 
@@ -136,15 +102,12 @@ static int load(struct loading *g, const struct schema_table *t, struct referenc
 		struct err *e)
 {
 	const struct listed *child = NULL;
-	int code = connection_prepare(g->s->connection, PARTS, &g->parts, e);
+	int code = read_keys(g, t->name, NULL, &all->to_parents, e);
 
-	if (!code)
-		code = read_keys(g, t->name, NULL, &all->to_parents, e);
 	while (!code &&
 	       !(code = listing_next_child(&g->s->listing, g->s->connection, t->name, &child, e)) &&
 	       child)
 		code = read_keys(g, child->name, t->name, &all->from_children, e);
-	sqlite3_finalize(g->parts);
 	return code;
 }
 
@@ -227,32 +190,34 @@ static void put_identity(sqlite3_str *sql, struct record_table def, uint32_t par
 }
 
 /* As in MySQL, a cascade leaves a column alone whose counterpart has not changed. */
-static void put_action(sqlite3_str *sql, const struct reference *ref, bool deletes)
+static void put_action(sqlite3_str *sql, const struct reference *ref,
+		       const struct table_description *child, bool deletes)
 {
-	enum reference_action action = deletes ? ref->on_delete : ref->on_update;
+	enum foreign_action action = deletes ? ref->on_delete : ref->on_update;
 
-	if (action == REFERENCE_RESTRICT || (action == REFERENCE_CASCADE && deletes)) {
+	if (action == FOREIGN_RESTRICT || (action == FOREIGN_CASCADE && deletes)) {
 		sqlite3_str_appendf(sql, "%s FROM main.\"%w\" AS c",
-				    action == REFERENCE_RESTRICT ? "SELECT 1" : "DELETE",
-				    ref->child);
+				    action == FOREIGN_RESTRICT ? "SELECT 1" : "DELETE", ref->child);
 		return;
 	}
 	sqlite3_str_appendf(sql, "UPDATE main.\"%w\" AS c SET ", ref->child);
 	for (uint32_t i = 0; i < ref->parts_n; i++) {
 		const struct reference_part *p = &ref->parts[i];
+		const struct described_column *c = describe_column(child, p->from);
+		bool has_default = action == FOREIGN_SET_DEFAULT && c && c->default_sql;
 		uint32_t new = ref->parts_n + i + 1;
 		sqlite3_str_appendf(sql, "%s\"%w\" = ", i ? ", " : "", p->from);
-		if (action == REFERENCE_CASCADE)
+		if (action == FOREIGN_CASCADE)
 			sqlite3_str_appendf(sql, "iif(?%u IS ?%u, \"%w\", ?%u)", i + 1, new,
 					    p->from, new);
 		else
-			sqlite3_str_appendf(sql, "(%s)",
-					    action == REFERENCE_SET_NULL ? "NULL" : p->fallback);
+			sqlite3_str_appendf(sql, "(%s)", has_default ? c->default_sql : "NULL");
 	}
 }
 
 static void put_query(sqlite3_str *sql, const struct reference *ref,
-		      const struct record_table *child, enum reference_query which)
+		      const struct record_table *child, const struct table_description *described,
+		      enum reference_query which)
 {
 	switch (which) {
 	case REFERENCE_ORPHAN:
@@ -285,7 +250,7 @@ static void put_query(sqlite3_str *sql, const struct reference *ref,
 		}
 		break;
 	default:
-		put_action(sql, ref, which == REFERENCE_ON_DELETE);
+		put_action(sql, ref, described, which == REFERENCE_ON_DELETE);
 		sqlite3_str_appendall(sql, " WHERE 1");
 		put_identity(sql, *child, 2 * ref->parts_n + 1);
 		put_terms(sql, ref, CHILD_HAS_KEY);
@@ -307,7 +272,7 @@ int references_query(struct schema *s, struct reference *ref, enum reference_que
 				       "the foreign keys of table %s cannot be followed",
 				       ref->child);
 		sqlite3_str *sql = sqlite3_str_new(NULL);
-		put_query(sql, ref, &def, which);
+		put_query(sql, ref, &def, &child->described, which);
 		code = own_sql_prepare_built(s->connection, sql, &ref->queries[which], e);
 		if (code)
 			return code;

@@ -14,14 +14,8 @@
 #ifndef DROVER_AGENT_STORE_SCHEMA_REFERENCES_H
 #define DROVER_AGENT_STORE_SCHEMA_REFERENCES_H
 
+#include "agent/store/schema/conform.h"
 #include "agent/store/schema/schema.h"
-
-enum reference_action {
-	REFERENCE_RESTRICT,
-	REFERENCE_CASCADE,
-	REFERENCE_SET_NULL,
-	REFERENCE_SET_DEFAULT
-};
 
 /* Parameters are numbered in this order, and a statement need not use all of them: a key, the new
  * key, and the identity of a child row. An identity is the rowid, or else the primary key. */
@@ -40,7 +34,7 @@ enum reference_query {
 struct reference_part {
 	char *from, *to; /* the child's column and the parent's */
 	char *declared;	 /* SQLite's collation of the parent's column */
-	char *fallback;	 /* SQL for the default of the child's column */
+	struct conform_comparison how;
 	const char *collation;
 	int column; /* in the table that owns the reference, as in relations.h */
 };
@@ -52,7 +46,7 @@ struct reference {
 	uint64_t id; /* the same on both sides */
 	bool collated;
 	bool incomplete; /* the hook does not report a column, or the parent lacks it */
-	enum reference_action on_delete, on_update;
+	enum foreign_action on_delete, on_update;
 	struct reference_part *parts;
 	uint32_t parts_n;
 	sqlite3_stmt *queries[REFERENCE_QUERIES_N];

@@ -13,19 +13,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* One row for each column of a key, the first with 0. */
-#define UNIQUE_KEYS                                                                                \
-	"SELECT x.seqno, x.name, x.coll, l.origin='pk', "                                          \
-	"iif(l.partial OR EXISTS(SELECT 1 FROM pragma_index_info(l.name) WHERE cid=-2), "          \
-	"(SELECT sql FROM sqlite_schema WHERE type='index' AND name=l.name), NULL) "               \
-	"FROM pragma_index_list(?1) l CROSS JOIN pragma_index_xinfo(l.name) x WHERE l.\"unique\" " \
-	"AND x.key"
-#define FOREIGN_KEYS                                                                               \
-	"SELECT f.seq, f.\"from\", f.\"table\", (SELECT name FROM pragma_table_info(f.\"table\") " \
-	"WHERE iif(f.\"to\" IS NULL, pk=f.seq+1, name=f.\"to\" COLLATE NOCASE)) "                  \
-	"FROM pragma_foreign_key_list(?1) f"
-#define TRIGGERS "SELECT sql FROM sqlite_schema WHERE type='trigger' AND tbl_name=?1 COLLATE NOCASE"
-#define SHADOW "SELECT 1 FROM pragma_table_list(?1) WHERE schema='main' AND type='shadow'"
+#define TRIGGERS "SELECT sql FROM sqlite_schema WHERE type='trigger' AND tbl_name=%Q COLLATE NOCASE"
+#define INDEX "SELECT sql FROM sqlite_schema WHERE type='index' AND name=%Q"
 
 struct loading {
 	struct schema *s;
@@ -33,7 +22,6 @@ struct loading {
 	const struct schema_table *table;
 	struct record_table def;
 	struct relations *r;
-	bool weighs, spills; /* so far in the current foreign key: conform_comparison */
 };
 
 void relations_free(struct relations *r)
@@ -58,11 +46,9 @@ const struct relation_key *relations_primary(const struct relations *r)
 	return NULL;
 }
 
-static const char *text_at(sqlite3_stmt *stmt, int column)
+static int no_memory(const struct schema_table *t, struct err *e)
 {
-	const char *text = (const char *)sqlite3_column_text(stmt, column);
-
-	return text ? text : "";
+	return err_set(e, ERR_NOMEM, "no memory for the keys of %s", t->name);
 }
 
 int relations_column(const struct record_table *def, const char *name)
@@ -76,15 +62,13 @@ int relations_column(const struct record_table *def, const char *name)
 								   : RELATIONS_NO_COLUMN;
 }
 
-/* Returns the last key, which is a new one if `begins`. NULL: no memory. */
-static struct relation_key *last_key(struct relations *r, bool begins)
+/* NULL: no memory. */
+static struct relation_key *add_key(struct relations *r)
 {
-	if (begins || !r->keys_n) {
-		if (!ARRAY_GROW(r->keys, r->keys_n))
-			return NULL;
-		r->keys[r->keys_n++] = (struct relation_key){.table = r->table};
-	}
-	return &r->keys[r->keys_n - 1];
+	if (!ARRAY_GROW(r->keys, r->keys_n))
+		return NULL;
+	r->keys[r->keys_n] = (struct relation_key){.table = r->table};
+	return &r->keys[r->keys_n++];
 }
 
 static bool add_part(struct relation_key *key, int column, const char *name)
@@ -134,61 +118,66 @@ static bool folds(const char *collation)
 	return strcasecmp(collation, "BINARY") != 0 && strcasecmp(collation, "RTRIM") != 0;
 }
 
-static bool on_unique(struct loading *l, sqlite3_stmt *row)
+static int add_unique(struct loading *l, const struct described_index *x, struct err *e)
 {
-	int place = sqlite3_column_int(row, 0);
-	bool begins = place == 0;
-	struct relation_key *key = last_key(l->r, begins);
+	struct relation_key *key = add_key(l->r);
+	char *sql = NULL;
 
 	if (!key)
-		return false;
-	if (place < RELATIONS_WEIGHTS_MAX)
-		key->weights[place] = (uint8_t)weights_named(text_at(row, 2));
-	l->r->secondary |= !sqlite3_column_int(row, 3);
-	if (text_at(row, 4)[0])
-		return !begins || add_computed(l, key, slice_str(text_at(row, 4)));
-	key->folds |= folds(text_at(row, 2));
-	key->primary = sqlite3_column_int(row, 3);
-	return add_part(key, relations_column(&l->def, text_at(row, 1)), text_at(row, 1));
+		return no_memory(l->table, e);
+	l->r->secondary |= !x->primary;
+	key->primary = x->primary;
+	for (uint32_t i = 0; i < x->keys_n && i < RELATIONS_WEIGHTS_MAX; i++)
+		key->weights[i] = (uint8_t)weights_named(x->columns[i].collation);
+	if (x->partial || x->has_expression) {
+		int code = own_sql_string(l->c, &sql, e, INDEX, x->name);
+		if (sql && !add_computed(l, key, slice_str(sql)))
+			code = no_memory(l->table, e);
+		sqlite3_free(sql);
+		return code;
+	}
+	for (const struct indexed_column *c = x->columns; c < x->columns + x->keys_n; c++) {
+		key->folds |= folds(c->collation);
+		if (!add_part(key, relations_column(&l->def, c->name), c->name))
+			return no_memory(l->table, e);
+	}
+	return 0;
 }
 
-/* Makes the key's lock names match those of the parent's collated index. If that index has an
+/* The key's lock names must match those of the parent's collated index. If that index has an
  * expression, they cannot be computed here, and the key is marked incomplete. */
-static bool add_weights(struct loading *l, struct relation_key *key, int place, const char *parent,
-			const char *column)
+static int add_foreign(struct loading *l, const struct described_foreign_key *f, struct err *e)
 {
-	struct conform_comparison how;
-	struct err ignored;
-
-	if (conform_compares(l->s, parent, column, &how, &ignored))
-		return false;
-	if (place < RELATIONS_WEIGHTS_MAX)
-		key->weights[place] = (uint8_t)how.weights;
-	l->weighs = (place > 0 && l->weighs) || how.weights;
-	l->spills = (place > 0 && l->spills) || how.spills;
-	key->folds |= l->weighs;
-	key->incomplete |= l->weighs && l->spills;
-	return true;
-}
-
-static bool on_foreign(struct loading *l, sqlite3_stmt *row)
-{
-	struct relation_key *key = last_key(l->r, sqlite3_column_int(row, 0) == 0);
-	const char *parent = text_at(row, 2), *column = text_at(row, 3), *collation = NULL;
+	struct relation_key *key = add_key(l->r);
+	struct table_description parent;
+	bool weighs = false, spills = false;
 
 	if (!key)
-		return false;
+		return no_memory(l->table, e);
 	key->foreign = true;
-	key->table = table_hash(parent);
-	if (column[0])
-		sqlite3_table_column_metadata(l->c->db, "main", parent, column, NULL, &collation,
-					      NULL, NULL, NULL);
-	key->folds |= collation && folds(collation);
-	if (!add_weights(l, key, sqlite3_column_int(row, 0), parent, column))
-		return false;
-	return add_part(
-		key, collation ? relations_column(&l->def, text_at(row, 1)) : RELATIONS_NO_COLUMN,
-		column);
+	key->table = table_hash(f->parent);
+	int code = own_sql_describe(l->c, f->parent, DESCRIBE_COLUMNS, &parent, e);
+	for (uint32_t i = 0; i < f->columns_n && !code; i++) {
+		const struct described_column *c = describe_column(&parent, f->columns[i].to);
+		const char *to = c && c->storage == COLUMN_ORDINARY ? c->name : "";
+		const char *collation = to[0] ? describe_collation(l->c->db, f->parent, to) : NULL;
+		int column = collation ? relations_column(&l->def, f->columns[i].from)
+				       : RELATIONS_NO_COLUMN;
+		struct conform_comparison how;
+		key->folds |= collation && folds(collation);
+		if ((code = conform_compares(l->s, f->parent, to, &how, e)))
+			break;
+		if (i < RELATIONS_WEIGHTS_MAX)
+			key->weights[i] = (uint8_t)how.weights;
+		weighs |= how.weights != WEIGHTS_NONE;
+		spills |= how.spills;
+		if (!add_part(key, column, to))
+			code = no_memory(l->table, e);
+	}
+	key->folds |= weighs;
+	key->incomplete |= weighs && spills;
+	describe_done(&parent);
+	return code;
 }
 
 /* The row's own lock protects an INTEGER PRIMARY KEY, except against the rows that refer to it. */
@@ -197,16 +186,12 @@ static bool add_referenced(struct loading *l)
 	l->r->referenced = true;
 	if (!l->table->aliased)
 		return true;
-	struct relation_key *key = last_key(l->r, true);
-	char *name = strndup((const char *)l->def.rowid_name.p, l->def.rowid_name.n);
-	bool ok = key && name && add_part(key, RELATIONS_ROWID, name);
-	free(name);
-	return ok;
+	struct relation_key *key = add_key(l->r);
+	return key && add_part(key, RELATIONS_ROWID, l->table->described.alias->name);
 }
 
-static bool on_trigger(struct loading *l, sqlite3_stmt *row)
+static bool add_trigger(struct relations *r, struct slice sql)
 {
-	struct slice sql = slice_str(text_at(row, 0));
 	size_t at = 0;
 	char name[16];
 	int op = 0;
@@ -218,56 +203,46 @@ static bool on_trigger(struct loading *l, sqlite3_stmt *row)
 			     : token_is_word(t, "DELETE") ? SQLITE_DELETE
 							  : 0;
 		if (op == SQLITE_INSERT && token_name(t, false, name, sizeof name))
-			l->r->rowid_seen |= column_rowid_name(slice_str(name)) != NULL;
+			r->rowid_seen |= column_rowid_name(slice_str(name)) != NULL;
 	}
-	l->r->triggers |= 1u << op;
+	r->triggers |= 1u << op;
 	return op != 0;
 }
 
-static bool on_shadow(struct loading *l, sqlite3_stmt *row)
+static int add_triggers(struct loading *l, struct err *e)
 {
-	(void)row;
-	l->r->shadow = true;
-	return true;
-}
-
-/* Calls take() for each row of a query about the table. It returns false without memory. */
-static int ask(struct loading *l, const char *sql, bool (*take)(struct loading *, sqlite3_stmt *),
-	       struct err *e)
-{
-	struct value name = value_text(slice_str(l->table->name));
 	sqlite3_stmt *stmt = NULL;
-	int code = connection_prepare(l->c, sql, &stmt, e);
+	int code = own_sql_prepare(l->c, &stmt, e, TRIGGERS, l->table->name);
 
-	if (code)
-		return code;
-	connection_bind(stmt, 1, &name);
 	while (own_sql_next(l->c, stmt, &code, e))
-		if (!take(l, stmt))
-			code = err_set(e, ERR_NOMEM, "no memory for the keys of %s",
-				       l->table->name);
+		if (!add_trigger(l->r, value_of_column(stmt, 0).s))
+			code = no_memory(l->table, e);
 	sqlite3_finalize(stmt);
 	return code;
 }
 
 static int load(struct schema *s, struct loading *l, struct err *e)
 {
+	unsigned parts = DESCRIBE_INDEXES | (s->virtual_tables ? DESCRIBE_KIND : 0) |
+			 (s->references ? DESCRIBE_PARENT_KEYS : 0);
 	const struct listed *child = NULL;
+	struct table_description d;
 
 	if (!record_table_decode(buf_slice(&l->table->definition), &l->def))
 		return 0; /* its rows cannot be changed */
-	int code = ask(l, UNIQUE_KEYS, on_unique, e);
-	if (!code && s->virtual_tables)
-		code = ask(l, SHADOW, on_shadow, e);
+	int code = own_sql_describe(l->c, l->table->name, parts, &d, e);
+	l->r->shadow = d.kind == DESCRIBED_SHADOW;
+	for (uint32_t i = 0; i < d.indexes_n && !code; i++)
+		if (d.indexes[i].unique)
+			code = add_unique(l, &d.indexes[i], e);
+	for (uint32_t i = 0; i < d.foreign_keys_n && !code; i++)
+		code = add_foreign(l, &d.foreign_keys[i], e);
+	describe_done(&d);
 	if (!code && listing_has_trigger(&s->listing, l->table->name))
-		code = ask(l, TRIGGERS, on_trigger, e);
-	if (!code && s->references)
-		code = ask(l, FOREIGN_KEYS, on_foreign, e);
+		code = add_triggers(l, e);
 	if (!code && s->references)
 		code = listing_next_child(&s->listing, l->c, l->table->name, &child, e);
-	if (child && !add_referenced(l))
-		code = err_set(e, ERR_NOMEM, "no memory for the keys of %s", l->table->name);
-	return code;
+	return child && !add_referenced(l) ? no_memory(l->table, e) : code;
 }
 
 int relations_load(struct schema *s, struct schema_table *t, struct err *e)
@@ -278,7 +253,7 @@ int relations_load(struct schema *s, struct schema_table *t, struct err *e)
 	bool before = l.c->internal;
 
 	if (!l.r)
-		return err_set(e, ERR_NOMEM, "no memory for the keys of %s", t->name);
+		return no_memory(t, e);
 	l.r->table = table_hash(t->name);
 	l.r->hidden_rowid = t->rowid && !t->aliased;
 	l.c->internal = true;

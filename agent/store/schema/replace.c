@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define SHAPE_BYTES_MAX (4u << 20)
+#define GENERATED_BYTES_MAX (4u << 20)
 #define NAME_SIZE 1024
 
 /* Takes the string in quotes at *text; false: there is none. The caller frees it. */
@@ -28,61 +28,67 @@ static bool take_string(struct slice *text, char **ret_string)
 	return true;
 }
 
-/* Properties that rows and indexes depend on. ?1: the table; ?2: how many columns it had. */
-static const char *const shape_sql[] = {
-	"SELECT min(ncol, ?2), wr, strict FROM pragma_table_list WHERE schema='main' AND name=?1",
-	"SELECT name, pk, hidden, CASE WHEN type LIKE '%int%' THEN 'integer' WHEN type LIKE "
-	"'%char%' OR type LIKE '%clob%' OR type LIKE '%text%' THEN 'text' WHEN type LIKE '%blob%' "
-	"OR type='' THEN 'blob' WHEN type LIKE '%real%' OR type LIKE '%floa%' OR type LIKE "
-	"'%doub%' THEN 'real' ELSE 'numeric' END FROM pragma_table_xinfo(?1) WHERE cid < ?2 OR "
-	"pk OR hidden ORDER BY cid",
-	"SELECT l.name, l.origin, i.seqno, i.cid, i.\"desc\", i.coll FROM pragma_index_list(?1) l, "
-	"pragma_index_xinfo(l.name) i WHERE l.origin<>'c' ORDER BY l.name, i.seqno",
+/* The table as it is, or as the new text defines it in a scratch database. */
+struct side {
+	struct connection *c;
+	struct table_description d;
+	char *sql; /* NULL: there is no table with exactly this name */
 };
 
-static int put_collations(struct connection *c, const char *table, int64_t n, struct buf *shape,
-			  struct err *e)
+static int read_side(struct side *s, const char *table, struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
-	int code = own_sql_prepare(c, &stmt, e,
-				   "SELECT name FROM pragma_table_xinfo(?1) WHERE cid < %lld",
-				   (long long)n);
+	int code = own_sql_describe(s->c, table, DESCRIBE_ROWID | DESCRIBE_INDEXES | DESCRIBE_KIND,
+				    &s->d, e);
 
-	if (code)
-		return code;
-	sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
-	while (sqlite3_step(stmt) == SQLITE_ROW) {
-		const char *collation = NULL, *name = (const char *)sqlite3_column_text(stmt, 0);
-		sqlite3_table_column_metadata(c->db, "main", table, name, NULL, &collation, NULL,
-					      NULL, NULL);
-		buf_printf(shape, "%s\n", collation ? collation : "");
-	}
-	sqlite3_finalize(stmt);
-	return 0;
+	return code ? code
+		    : own_sql_string(s->c, &s->sql, e,
+				     "SELECT sql FROM sqlite_schema WHERE type='table' AND name=%Q",
+				     table);
 }
 
-static int put_shape(struct connection *c, const char *table, int64_t n, struct buf *shape,
-		     struct err *e)
+static void side_done(struct side *s)
 {
-	for (size_t i = 0; i < sizeof shape_sql / sizeof shape_sql[0]; i++) {
-		sqlite3_stmt *stmt = NULL;
-		int code = connection_prepare(c, shape_sql[i], &stmt, e);
-		if (code)
-			return code;
-		sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
-		if (sqlite3_bind_parameter_count(stmt) > 1)
-			sqlite3_bind_int64(stmt, 2, n);
-		while (own_sql_next(c, stmt, &code, e))
-			for (int k = 0; k < sqlite3_column_count(stmt); k++) {
-				const void *text = sqlite3_column_text(stmt, k);
-				buf_append(shape, text ? text : "",
-					   (size_t)sqlite3_column_bytes(stmt, k) + 1);
-			}
-		sqlite3_finalize(stmt);
-		if (code)
-			return code;
+	describe_done(&s->d);
+	sqlite3_free(s->sql);
+}
+
+/* The old columns must keep what rows and indexes depend on. Ordinary ones may follow them. */
+static bool columns_fit(const struct side *old, const struct side *new, const char *table)
+{
+	if (new->d.columns_n < old->d.columns_n || new->d.keys_n != old->d.keys_n)
+		return false;
+	for (uint32_t i = 0; i < old->d.columns_n; i++) {
+		const struct described_column *a = &old->d.columns[i], *b = &new->d.columns[i];
+		const char *was = describe_collation(old->c->db, table, a->name);
+		const char *is = describe_collation(new->c->db, table, b->name);
+		if (strcmp(a->name, b->name) != 0 || a->key != b->key || a->storage != b->storage ||
+		    a->affinity != b->affinity || !was || !is || strcmp(was, is) != 0)
+			return false;
 	}
-	return put_collations(c, table, n, shape, e);
+	for (uint32_t i = old->d.columns_n; i < new->d.columns_n; i++)
+		if (new->d.columns[i].storage != COLUMN_ORDINARY)
+			return false;
+	return true;
+}
+
+/* Whether `other` has the same index for each PRIMARY KEY and UNIQUE constraint of `d`. */
+static bool has_constraints(const struct table_description *other,
+			    const struct table_description *d)
+{
+	for (uint32_t i = 0; i < d->indexes_n; i++) {
+		const struct described_index *a = &d->indexes[i],
+					     *b = describe_index(other, a->name);
+		if (!a->constraint)
+			continue;
+		if (!b || a->primary != b->primary || a->columns_n != b->columns_n)
+			return false;
+		for (uint32_t k = 0; k < a->columns_n; k++)
+			if (a->columns[k].column != b->columns[k].column ||
+			    a->columns[k].descending != b->columns[k].descending ||
+			    strcmp(a->columns[k].collation, b->columns[k].collation) != 0)
+				return false;
+	}
+	return true;
 }
 
 /* The expressions of generated columns, whose values are stored or indexed: what follows AS. */
@@ -97,25 +103,11 @@ static void put_generated(const char *sql, struct buf *shape)
 	}
 }
 
-static int put_old_generated(struct connection *c, const char *table, struct buf *shape,
-			     struct err *e)
-{
-	char *sql = NULL;
-	int code = own_sql_string(
-		c, &sql, e, "SELECT sql FROM sqlite_schema WHERE type='table' AND name=%Q", table);
-
-	if (sql)
-		put_generated(sql, shape);
-	sqlite3_free(sql);
-	return code;
-}
-
 /* Creates the table in an empty scratch database. Fails unless SQLite stores exactly this text. */
 static int create_apart(struct connection *apart, const char *sql, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
 	const char *tail = "";
-	char *quoted;
 	int64_t stored = 0;
 	int code = 0;
 
@@ -127,137 +119,98 @@ static int create_apart(struct connection *apart, const char *sql, struct err *e
 	sqlite3_finalize(stmt);
 	if (code)
 		return code;
-	quoted = sqlite3_mprintf("SELECT count(*) FROM sqlite_schema WHERE sql=%Q", sql);
-	if (!quoted)
-		return err_set(e, ERR_NOMEM, "no memory to check a schema change");
-	code = connection_int(apart, quoted, 0, &stored, e);
-	sqlite3_free(quoted);
+	code = own_sql_int(apart, &stored, e, "SELECT count(*) FROM sqlite_schema WHERE sql=%Q",
+			   sql);
 	if (!code && !stored)
 		code = err_set(e, ERR_INVALID,
 			       "SQLite would store the table definition differently");
 	return code;
 }
 
-struct column {
-	char *name, *fallback; /* its default */
-	bool required;
-};
-
-static int read_column(struct connection *c, const char *table, int at, struct column *ret_column,
-		       struct err *e)
+static const char *default_of(const struct described_column *c)
 {
-	sqlite3_stmt *stmt = NULL;
-	int code = connection_prepare(c,
-				      "SELECT name, ifnull(dflt_value, 'NULL'), \"notnull\" FROM "
-				      "pragma_table_xinfo(?1) WHERE cid=?2 AND hidden=0",
-				      &stmt, e);
-
-	*ret_column = (struct column){0};
-	if (code)
-		return code;
-	sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
-	sqlite3_bind_int(stmt, 2, at);
-	if (sqlite3_step(stmt) == SQLITE_ROW)
-		*ret_column = (struct column){
-			.name = sqlite3_mprintf("%s", sqlite3_column_text(stmt, 0)),
-			.fallback = sqlite3_mprintf("%s", sqlite3_column_text(stmt, 1)),
-			.required = sqlite3_column_int(stmt, 2)};
-	sqlite3_finalize(stmt);
-	return 0;
-}
-
-static void free_column(struct column *column)
-{
-	sqlite3_free(column->name);
-	sqlite3_free(column->fallback);
+	return c->default_sql ? c->default_sql : "NULL";
 }
 
 /* Fails if a row has NULL where the new text forbids it. */
 static int check_required(struct connection *c, const char *table, const char *name, struct err *e)
 {
 	int64_t found = 0;
-	char *sql = sqlite3_mprintf("SELECT EXISTS(SELECT 1 FROM main.\"%w\" WHERE \"%w\" IS NULL)",
-				    table, name);
-	int code = sql ? connection_int(c, sql, 0, &found, e)
-		       : err_set(e, ERR_NOMEM, "no memory to check a schema change");
+	int code = own_sql_int(c, &found, e,
+			       "SELECT EXISTS(SELECT 1 FROM main.\"%w\" WHERE \"%w\" IS NULL)",
+			       table, name);
 
-	sqlite3_free(sql);
 	return code || !found ? code
 			      : err_because(e, ERR_SQL, REASON_NOT_NULL, name,
 					    "NOT NULL constraint failed: %s.%s", table, name);
 }
 
-static void append_default(sqlite3_str *sql, const char *table, const struct column *old)
+static void append_default(sqlite3_str *sql, const char *table, const struct described_column *old)
 {
 	if (sqlite3_str_length(sql) == 0)
 		sqlite3_str_appendf(sql, "UPDATE \"%w\" SET \"%w\"=\"%w\" WHERE", table, old->name,
 				    old->name);
 	else
 		sqlite3_str_appendall(sql, " OR");
-	sqlite3_str_appendf(sql, " \"%w\" IS (%s)", old->name, old->fallback);
+	sqlite3_str_appendf(sql, " \"%w\" IS (%s)", old->name, default_of(old));
 }
 
 /* The existing rows will lack the new column. Checks that SQLite can supply its default for them,
  * by trying ADD COLUMN on a scratch table with one row. */
-static int check_added(struct connection *apart, const struct column *new, struct err *e)
+static int check_added(struct connection *apart, const struct described_column *new, struct err *e)
 {
 	return own_sql_run(
 		apart, e,
 		"CREATE TABLE drover_probe(a); INSERT INTO drover_probe VALUES(1); ALTER "
 		"TABLE drover_probe ADD b %s DEFAULT (%s); DROP TABLE drover_probe",
-		new->required ? "NOT NULL" : "", new->fallback);
+		new->not_null ? "NOT NULL" : "", default_of(new));
 }
 
 /* Rows from before an ADD COLUMN lack the column and read as its default. If the default changes,
  * r->first is a statement that first stores the old default in those rows. */
-static int compare_columns(struct connection *c, struct connection *apart, bool same_defaults,
+static int compare_columns(const struct side *old, const struct side *new, bool same_defaults,
 			   struct replacement *r, struct err *e)
 {
 	sqlite3_str *first = sqlite3_str_new(NULL);
-	int64_t n = 0;
-	int code = own_sql_int(apart, &n, e, "SELECT ncol FROM pragma_table_list(%Q)", r->table);
+	int code = 0;
 
-	for (int at = 0; at < n && !code; at++) {
-		struct column old = {0}, new = {0};
-		code = read_column(c, r->table, at, &old, e);
-		if (!code)
-			code = read_column(apart, r->table, at, &new, e);
-		if (!code && old.name && new.name) {
-			r->has_read_rows |= new.required && !old.required;
-			if (new.required && !old.required)
-				code = check_required(c, r->table, new.name, e);
-			if (!same_defaults && strcmp(old.fallback, new.fallback) != 0)
-				append_default(first, r->table, &old);
-		} else if (!code && new.name) {
-			code = check_added(apart, &new, e);
-			r->first_added = r->first_added ? r->first_added : at;
+	for (uint32_t i = 0; i < old->d.columns_n && !code; i++) {
+		const struct described_column *a = &old->d.columns[i], *b = &new->d.columns[i];
+		if (a->storage != COLUMN_ORDINARY)
+			continue;
+		if (b->not_null && !a->not_null) {
+			r->has_read_rows = true;
+			code = check_required(old->c, r->table, b->name, e);
 		}
-		free_column(&old);
-		free_column(&new);
+		if (!same_defaults && strcmp(default_of(a), default_of(b)) != 0)
+			append_default(first, r->table, a);
+	}
+	for (uint32_t i = old->d.columns_n; i < new->d.columns_n && !code; i++) {
+		r->first_added = (int)old->d.columns_n;
+		code = check_added(new->c, &new->d.columns[i], e);
 	}
 	r->first = sqlite3_str_finish(first);
 	return code;
 }
 
-static int compare(struct connection *c, struct connection *apart, const char *table, int64_t n,
-		   const char *sql, struct err *e)
+static int compare(const struct side *old, const struct side *new, const char *table, struct err *e)
 {
 	struct buf now, then;
 	int64_t counts = 0, counted = 0;
-	int code;
+	int code = 0;
 
-	buf_init(&now, SHAPE_BYTES_MAX);
-	buf_init(&then, SHAPE_BYTES_MAX);
-	code = put_shape(c, table, n, &now, e);
-	if (!code)
-		code = put_old_generated(c, table, &now, e);
-	if (!code)
-		code = put_shape(apart, table, n, &then, e);
-	if (!code)
-		put_generated(sql, &then);
-	if (!code && (!buf_ok(&now) || !buf_ok(&then)))
+	buf_init(&now, GENERATED_BYTES_MAX);
+	buf_init(&then, GENERATED_BYTES_MAX);
+	bool fits = old->sql && new->sql && old->d.strict == new->d.strict &&
+		    old->d.without_rowid == new->d.without_rowid &&columns_fit(old, new, table) &&
+		    has_constraints(&new->d, &old->d) && has_constraints(&old->d, &new->d);
+	if (fits) {
+		put_generated(old->sql, &now);
+		put_generated(new->sql, &then);
+	}
+	if (!buf_ok(&now) || !buf_ok(&then))
 		code = err_set(e, ERR_LIMIT, "table %s is too large to compare", table);
-	if (!code && !slice_eq(buf_slice(&now), buf_slice(&then)))
+	else if (!fits || !slice_eq(buf_slice(&now), buf_slice(&then)))
 		code = err_set(e, ERR_UNSUPPORTED,
 			       "table %s: its rows do not fit the new definition; copy them",
 			       table);
@@ -266,9 +219,9 @@ static int compare(struct connection *c, struct connection *apart, const char *t
 	/* The first AUTOINCREMENT creates this table. */
 	const char *sequence = "SELECT count(*) FROM sqlite_schema WHERE name='sqlite_sequence'";
 	if (!code)
-		code = connection_int(apart, sequence, 0, &counts, e);
+		code = connection_int(new->c, sequence, 0, &counts, e);
 	if (!code)
-		code = connection_int(c, sequence, 0, &counted, e);
+		code = connection_int(old->c, sequence, 0, &counted, e);
 	if (!code && counts > counted)
 		code = err_set(e, ERR_UNSUPPORTED,
 			       "table %s is the first to use AUTOINCREMENT; copy it", table);
@@ -292,9 +245,9 @@ int replace_table(struct connection *c, struct slice text, bool same_defaults,
 {
 	struct connection_options o = {.path = ":memory:", .existing = true, .statements_max = 8};
 	struct connection apart;
+	struct side old = {.c = c}, new = {.c = &apart};
 	bool before = c->internal;
 	char *sql = NULL;
-	int64_t columns = 0;
 	int code;
 
 	struct slice at = text;
@@ -306,16 +259,18 @@ int replace_table(struct connection *c, struct slice text, bool same_defaults,
 			       "AND name = '…'");
 		goto out;
 	}
-	code = own_sql_int(c, &columns, e, "SELECT count(*) FROM pragma_table_xinfo(%Q)", r->table);
+	code = read_side(&old, r->table, e);
 	if (!code)
 		code = connection_open(&apart, &o, e);
 	if (code)
 		goto out;
 	code = create_apart(&apart, sql, e);
 	if (!code)
-		code = compare(c, &apart, r->table, columns, sql, e);
+		code = read_side(&new, r->table, e);
 	if (!code)
-		code = compare_columns(c, &apart, same_defaults, r, e);
+		code = compare(&old, &new, r->table, e);
+	if (!code)
+		code = compare_columns(&old, &new, same_defaults, r, e);
 	connection_close(&apart);
 	/* A failure in the scratch database says nothing about this node's disk. */
 	if (code == ERR_CORRUPT || code == ERR_IO)
@@ -324,6 +279,8 @@ int replace_table(struct connection *c, struct slice text, bool same_defaults,
 		code = no_memory(e);
 out:
 	c->internal = before;
+	side_done(&old);
+	side_done(&new);
 	free(sql);
 	return code;
 }

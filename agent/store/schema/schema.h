@@ -1,6 +1,6 @@
 /* The table information that the writer needs to name rows and columns in records.
  *
- * It is read from SQLite's pragmas, table by table at first use, and discarded when the schema
+ * It is read from SQLite, table by table at first use, and discarded when the schema
  * changes or a schema change is rolled back. Reading runs SQL on the connection; the preupdate hook
  * may ask for a table while a client's statement runs. What concerns the whole schema comes from
  * listing.h, which follows changes without reading every definition again.
@@ -27,8 +27,7 @@
 #include "agent/store/sqlite/hook_columns.h"
 #include "common/buf.h"
 #include "common/err.h"
-
-#include <sqlite3.h>
+#include "common/sqlite/describe.h"
 
 struct conform_types;
 struct connection;
@@ -55,6 +54,7 @@ struct schema_table {
 	char *name;
 	uint64_t hash;
 	struct schema_table *chain;
+	struct table_description described; /* with DESCRIBE_ROWID */
 	bool rowid;
 	const char *hidden_rowid; /* a name of a rowid without alias; a constant, or NULL */
 	bool aliased;		  /* an INTEGER PRIMARY KEY is its rowid */

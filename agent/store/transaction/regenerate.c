@@ -168,8 +168,10 @@ static int begin_program(struct regenerate_scan *r, const char *comment, struct 
 		comment + strlen(TRIGGER_COMMENT));
 	if (!code && table) {
 		r->trigger_table = table_hash(table);
-		code = own_sql_int(c, &r->new_rowid, e,
-				   "SELECT count(*)+1 FROM pragma_table_xinfo(%Q)", table);
+		struct table_description d;
+		code = own_sql_describe(c, table, DESCRIBE_COLUMNS, &d, e);
+		r->new_rowid = d.columns_n + 1;
+		describe_done(&d);
 	}
 	sqlite3_free(table);
 	return code;

@@ -5,7 +5,6 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/transaction/generated.h"
 #include "agent/store/transaction/guards.h"
-#include "common/sqlite/column.h"
 
 /* 0: none. The upper half of the range is left alone, so that nothing overflows. */
 static int64_t reserved(const struct capture *k, const struct relations *r)
@@ -124,10 +123,8 @@ int reserve_numbers(struct run *run, struct statement *st, struct err *e)
 /* --- placeholders --- */
 
 /* A value that probably no other row has, of the type that a STRICT table requires. */
-static const char *unlikely(const char *type)
+static const char *unlikely(enum affinity affinity)
 {
-	enum affinity affinity = column_affinity(type);
-
 	return affinity == AFFINITY_INTEGER ? "abs(random()/2)"
 	       : affinity == AFFINITY_TEXT  ? "hex(randomblob(16))"
 	       : affinity == AFFINITY_REAL  ? "abs(random())/3.0"
@@ -138,26 +135,17 @@ static const char *unlikely(const char *type)
 static int make_place(struct schema *s, struct schema_table *t, struct record_table *def,
 		      struct err *e)
 {
-	struct value name = value_text(slice_str(t->name));
+	const struct table_description *d = &t->described;
 	sqlite3_str *into = sqlite3_str_new(NULL), *values = sqlite3_str_new(NULL);
-	sqlite3_stmt *columns = NULL;
-	int code = connection_prepare(s->connection,
-				      "SELECT name, type FROM pragma_table_xinfo(?1) WHERE "
-				      "\"notnull\" AND hidden=0 AND dflt_value IS NULL",
-				      &columns, e);
 
-	if (!code)
-		connection_bind(columns, 1, &name);
-	while (own_sql_next(s->connection, columns, &code, e)) {
-		struct slice column = slice_str((const char *)sqlite3_column_text(columns, 0));
-		if (slice_eq(column, def->rowid_name))
+	for (const struct described_column *c = d->columns; c < d->columns + d->columns_n; c++) {
+		if (!c->not_null || c->storage != COLUMN_ORDINARY || c->default_sql ||
+		    c == d->alias)
 			continue;
 		sqlite3_str_appendall(into, ",");
-		connection_append_name(into, column);
-		sqlite3_str_appendf(values, ",%s",
-				    unlikely((const char *)sqlite3_column_text(columns, 1)));
+		connection_append_name(into, slice_str(c->name));
+		sqlite3_str_appendf(values, ",%s", unlikely(c->affinity));
 	}
-	sqlite3_finalize(columns);
 	char *names = sqlite3_str_finish(into), *list = sqlite3_str_finish(values);
 	sqlite3_str *sql = sqlite3_str_new(NULL);
 	sqlite3_str_appendf(sql, "INSERT INTO main.\"%w\"(", t->name);
@@ -166,14 +154,9 @@ static int make_place(struct schema *s, struct schema_table *t, struct record_ta
 			    names ? names : "", list ? list : "", t->name);
 	connection_append_name(sql, def->rowid_name);
 	sqlite3_str_appendall(sql, ">=?1)");
-	char *text = sqlite3_str_finish(sql);
-	if (!code)
-		code = text ? connection_prepare(s->connection, text, &t->relations->place, e)
-			    : err_set(e, ERR_NOMEM, "no memory for a statement");
 	sqlite3_free(names);
 	sqlite3_free(list);
-	sqlite3_free(text);
-	return code;
+	return own_sql_prepare_built(s->connection, sql, &t->relations->place, e);
 }
 
 static int make_remove(struct schema *s, struct schema_table *t, struct record_table *def,

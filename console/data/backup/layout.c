@@ -3,14 +3,11 @@
 #include "common/array.h"
 #include "common/mysql/marks.h"
 #include "common/sql_token.h"
-#include "common/sqlite/column.h"
 #include "common/sqlite/message.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-#define SQL_BYTES_MAX (4u << 20)
 
 static int no_memory(struct err *e)
 {
@@ -50,39 +47,6 @@ static int add_column(struct layout_table *t, const char *name, struct err *e)
 	return t->columns[t->columns_n++] ? 0 : no_memory(e);
 }
 
-/* A pragma on a table: "PRAGMA name(table)". */
-static int prepare_pragma(sqlite3 *db, const char *pragma, const char *table,
-			  sqlite3_stmt **ret_stmt, struct err *e)
-{
-	struct buf sql;
-	int rc;
-
-	buf_init(&sql, SQL_BYTES_MAX);
-	buf_printf(&sql, "PRAGMA %s(", pragma);
-	db_quote(&sql, table);
-	buf_printf(&sql, ")");
-	rc = db_prepare(db, buf_str(&sql), ret_stmt, e);
-	buf_done(&sql);
-	return rc;
-}
-
-/* An INTEGER PRIMARY KEY is the only primary key without an index. */
-static int has_key_index(sqlite3 *db, const char *table, bool *ret_has, struct err *e)
-{
-	sqlite3_stmt *stmt = NULL;
-	int rc = prepare_pragma(db, "index_list", table, &stmt, e);
-
-	*ret_has = false;
-	while (!rc && (rc = db_step(stmt, e)) == 1) {
-		*ret_has |= strcmp((const char *)sqlite3_column_text(stmt, 3), "pk") == 0;
-		rc = 0;
-		if (*ret_has)
-			break;
-	}
-	sqlite3_finalize(stmt);
-	return rc;
-}
-
 /* Whether it is a hidden column of a virtual table that accepts values: a language id. The columns
  * called like the table and `rank` are for commands and results. */
 static bool is_hidden_extra(const struct layout_table *t, const char *name)
@@ -91,79 +55,31 @@ static bool is_hidden_extra(const struct layout_table *t, const char *name)
 	       strcasecmp(name, "docid") != 0;
 }
 
-struct key_column {
-	size_t column;
-	int at; /* position in the key, from 1 */
-};
-
-static int set_keys(struct layout_table *t, const struct key_column *found, size_t n, struct err *e)
+static int read_columns(sqlite3 *db, struct layout_table *t, struct err *e)
 {
-	t->keys = calloc(n + 1, sizeof *t->keys);
-	if (!t->keys)
-		return no_memory(e);
-	for (size_t i = 0; i < n; i++) {
-		if (found[i].at >= 1 && (size_t)found[i].at <= n)
-			t->keys[found[i].at - 1] = found[i].column;
+	struct table_description d;
+	int rc = db_describe(db, t->name, DESCRIBE_ROWID, &d, e);
+
+	if (rc)
+		return rc;
+	if (d.without_rowid || d.alias) {
+		t->keys_n = d.keys_n;
+		rc = (t->keys = calloc(d.keys_n + 1, sizeof *t->keys)) ? 0 : no_memory(e);
+	} else if (!(t->rowid = d.rowid_name)) {
+		rc = err_set(e, ERR_UNSUPPORTED,
+			     "table %s: cannot identify rows, because columns use all of the names "
+			     "rowid, oid and _rowid_",
+			     t->name);
 	}
-	t->keys_n = n;
-	return 0;
-}
-
-/* table_xinfo: cid, name, type, notnull, default, pk, hidden (1: of a virtual table; 2 and 3:
- * generated). */
-static int read_columns(sqlite3 *db, struct layout_table *t, struct key_column *keys,
-			size_t keys_max, size_t *ret_keys_n, bool *ret_integer,
-			bool (*ret_taken)[ROWID_NAMES_N], struct err *e)
-{
-	sqlite3_stmt *stmt = NULL;
-	int rc = prepare_pragma(db, "table_xinfo", t->name, &stmt, e), more;
-
-	*ret_keys_n = 0;
-	while (!rc && (more = db_step(stmt, e)) != 0) {
-		const char *name = (const char *)sqlite3_column_text(stmt, 1);
-		const char *type = (const char *)sqlite3_column_text(stmt, 2);
-		int key = sqlite3_column_int(stmt, 5), hidden = sqlite3_column_int(stmt, 6);
-		if (more < 0 || !name) {
-			rc = more < 0 ? more : db_error(db, e);
-			break;
-		}
-		for (size_t i = 0; i < ROWID_NAMES_N; i++)
-			(*ret_taken)[i] |= strcasecmp(name, rowid_names[i]) == 0;
-		if (hidden >= 2 || (hidden == 1 && !is_hidden_extra(t, name)))
-			continue;
-		if (key && *ret_keys_n < keys_max) {
-			keys[(*ret_keys_n)++] = (struct key_column){t->columns_n, key};
-			*ret_integer = type && strcasecmp(type, "INTEGER") == 0;
-		}
-		rc = add_column(t, name, e);
+	for (uint32_t i = 0; i < d.columns_n && !rc; i++) {
+		const struct described_column *c = &d.columns[i];
+		if (c->key && c->key <= t->keys_n)
+			t->keys[c->key - 1] = t->columns_n;
+		if (c->storage == COLUMN_ORDINARY ||
+		    (c->storage == COLUMN_HIDDEN && is_hidden_extra(t, c->name)))
+			rc = add_column(t, c->name, e);
 	}
-	sqlite3_finalize(stmt);
-	return rc;
-}
-
-static int find_key(sqlite3 *db, struct layout_table *t, bool without_rowid, struct err *e)
-{
-	struct key_column *keys = calloc(2048, sizeof *keys);
-	bool integer = false, indexed = true, taken[ROWID_NAMES_N] = {false};
-	size_t n = 0;
-	int rc = keys ? read_columns(db, t, keys, 2048, &n, &integer, &taken, e) : no_memory(e);
-
-	if (!rc && n == 1 && integer && !without_rowid && !t->is_virtual)
-		rc = has_key_index(db, t->name, &indexed, e);
-	if (!rc && (without_rowid || !indexed)) {
-		rc = set_keys(t, keys, n, e);
-	} else if (!rc) {
-		for (size_t i = 0; i < ROWID_NAMES_N && !t->rowid; i++) {
-			if (!taken[i])
-				t->rowid = rowid_names[i];
-		}
-		if (!t->rowid)
-			rc = err_set(e, ERR_UNSUPPORTED,
-				     "table %s: cannot identify rows, because columns use all of "
-				     "the names rowid, oid and _rowid_",
-				     t->name);
-	}
-	free(keys);
+	describe_done(&d);
 	return rc;
 }
 
@@ -209,7 +125,7 @@ static int look_at_virtual(struct layout_table *t, struct err *e)
 }
 
 static int add_table(sqlite3 *db, struct layout *l, const char *name, const char *sql,
-		     const char *type, bool without_rowid, struct err *e)
+		     const char *type, struct err *e)
 {
 	if (!ARRAY_GROW(l->tables, l->tables_n))
 		return no_memory(e);
@@ -218,7 +134,7 @@ static int add_table(sqlite3 *db, struct layout *l, const char *name, const char
 	if (!t->name || !t->sql)
 		return no_memory(e);
 	t->is_virtual = strcmp(type, "virtual") == 0;
-	int rc = find_key(db, t, without_rowid, e);
+	int rc = read_columns(db, t, e);
 	if (!rc && t->is_virtual)
 		rc = look_at_virtual(t, e);
 	/* A full-text table has no rows once its external content table has been dropped or
@@ -235,7 +151,7 @@ static int read_tables(sqlite3 *db, struct layout *l, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
 	int rc = db_prepare(db,
-			    "SELECT s.name, s.sql, l.type, l.wr FROM sqlite_schema s"
+			    "SELECT s.name, s.sql, l.type FROM sqlite_schema s"
 			    " JOIN pragma_table_list l ON l.schema = 'main' AND l.name = s.name"
 			    " WHERE s.type = 'table' AND l.type IN ('table', 'virtual')"
 			    " ORDER BY s.rowid",
@@ -248,8 +164,7 @@ static int read_tables(sqlite3 *db, struct layout *l, struct err *e)
 			rc = more;
 		else if (name && !is_ours(name))
 			rc = add_table(db, l, name, (const char *)sqlite3_column_text(stmt, 1),
-				       (const char *)sqlite3_column_text(stmt, 2),
-				       sqlite3_column_int(stmt, 3) != 0, e);
+				       (const char *)sqlite3_column_text(stmt, 2), e);
 	}
 	sqlite3_finalize(stmt);
 	return rc;
@@ -313,16 +228,14 @@ static int add_parent(struct layout *l, struct layout_table *t, const char *name
 
 static int read_parents(sqlite3 *db, struct layout *l, struct err *e)
 {
-	int rc = 0, more;
+	int rc = 0;
 
 	for (size_t i = 0; i < l->tables_n && !rc; i++) {
-		sqlite3_stmt *stmt = NULL;
-		rc = prepare_pragma(db, "foreign_key_list", l->tables[i].name, &stmt, e);
-		while (!rc && (more = db_step(stmt, e)) != 0)
-			rc = more < 0 ? more
-				      : add_parent(l, &l->tables[i],
-						   (const char *)sqlite3_column_text(stmt, 2), e);
-		sqlite3_finalize(stmt);
+		struct table_description d;
+		rc = db_describe(db, l->tables[i].name, DESCRIBE_FOREIGN_KEYS, &d, e);
+		for (uint32_t k = 0; k < d.foreign_keys_n && !rc; k++)
+			rc = add_parent(l, &l->tables[i], d.foreign_keys[k].parent, e);
+		describe_done(&d);
 	}
 	return rc;
 }
