@@ -198,6 +198,47 @@ static void a_table_gets_another_text(void **state)
 	rig_same(g);
 }
 
+#define P(columns) TEXT("CREATE TABLE p(" columns ")")
+
+static void another_text_must_keep_what_rows_depend_on(void **state)
+{
+	static const char *const unfit[] = {
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1)"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), y INT"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x REAL"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT COLLATE NOCASE"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT UNIQUE"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT, y UNIQUE"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT, y AS (1)"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 2), x INT"),
+		P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1) STORED, x INT"),
+		P("k INT PRIMARY KEY, u INT, g INT AS (k + 1), x INT"),
+		P("k INT PRIMARY KEY, u INT, g INT AS (k + 1), x INT UNIQUE"),
+		P("k INT PRIMARY KEY, u INT, g INT AS (k + 1), x INT, UNIQUE(u DESC)"),
+		P("k INT PRIMARY KEY, u INT, g INT AS (k + 1), x INT, UNIQUE(u COLLATE NOCASE)"),
+		P("k INT UNIQUE, u INT PRIMARY KEY, g INT AS (k + 1), x INT"),
+		P("k INTEGER PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT"),
+		TEXT("CREATE TABLE p(k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT) "
+		     "STRICT"),
+		TEXT("CREATE TABLE p(k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT) "
+		     "WITHOUT ROWID"),
+		TEXT("CREATE TABLE P(k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT)"),
+	};
+	struct rig *g = *state;
+
+	rig_must(g, "CREATE TABLE p(k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT);"
+		    "CREATE INDEX i ON p(x); INSERT INTO p VALUES(1, 2, 3)");
+	for (size_t i = 0; i < sizeof unfit / sizeof *unfit; i++)
+		refused(g, DEFINE(unfit[i]), "do not fit");
+	refused(g,
+		DEFINE(P("k INT PRIMARY KEY, u INT UNIQUE, g INT AS (k + 1), x INT, y NOT NULL")),
+		"Cannot add a NOT NULL column");
+	must(g,
+	     DEFINE(P("k BIGINT PRIMARY KEY, u INT UNIQUE, g INT AS (k+1), x INT, y DEFAULT 4")));
+	rig_same(g);
+	assert_int_equal(rig_look(g->follower_dir, RIG_NS, "SELECT g * 10 + y FROM p"), 24);
+}
+
 /* A statement that was written for the definitions of entry `schema`. */
 static int planned(struct rig *g, uint64_t schema, const char *text)
 {
@@ -382,6 +423,8 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(an_entry_carries_its_time_zones, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_table_gets_another_text, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(another_text_must_keep_what_rows_depend_on, set_up,
+						tear_down),
 		cmocka_unit_test_setup_teardown(
 			old_rows_get_no_default_that_versions_read_differently, set_up_mixed,
 			tear_down),

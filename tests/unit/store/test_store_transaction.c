@@ -193,6 +193,16 @@ static void a_locked_row_is_refused_until_its_owner_ends(void **state)
 	assert_int_equal(look(f, "SELECT sum(v) FROM t"), 66);
 }
 
+static void keys_are_locked_beside_a_table_named_like_a_pragma(void **state)
+{
+	struct fixture *f = *state;
+
+	rig_must(&f->g, "CREATE TABLE pragma_index_list(a); CREATE TABLE pragma_table_xinfo(a)");
+	must(&f->a, "INSERT INTO t(u) VALUES(1)");
+	must_fail(&f->b, "INSERT INTO t(u) VALUES(1)", ERR_LOCKED);
+	must_commit(&f->a);
+}
+
 static void a_ring_of_waiting_transactions_is_broken(void **state)
 {
 	struct fixture *f = *state;
@@ -730,6 +740,7 @@ int main(void)
 		T(a_row_changed_since_it_was_read_cannot_be_written),
 		T(writers_of_different_rows_both_commit),
 		T(a_locked_row_is_refused_until_its_owner_ends),
+		T(keys_are_locked_beside_a_table_named_like_a_pragma),
 		T(a_ring_of_waiting_transactions_is_broken),
 		T(a_rollback_leaves_nothing),
 		T(a_failed_statement_leaves_the_transaction_open),
