@@ -93,6 +93,19 @@ static bool next_row(struct reading *r, sqlite3_stmt *stmt)
 	return false;
 }
 
+/* SQLite reports the positions 1 and 3 for PRIMARY KEY(a, a, b). */
+static void close_key_gaps(struct table_description *d)
+{
+	for (uint32_t key = 1; key <= d->keys_n; key++) {
+		struct described_column *next = NULL;
+		for (struct described_column *c = d->columns; c < d->columns + d->columns_n; c++)
+			if (c->key >= key && (!next || c->key < next->key))
+				next = c;
+		if (next)
+			next->key = key;
+	}
+}
+
 static void read_columns(struct reading *r, const char *table)
 {
 	enum { NAME = 1, TYPE, NOT_NULL, DEFAULT, KEY, STORAGE };
@@ -114,7 +127,10 @@ static void read_columns(struct reading *r, const char *table)
 		stored_n += c->storage != COLUMN_VIRTUAL;
 		d->keys_n += c->key > 0;
 	}
-	for (size_t i = 0; i < ROWID_NAMES_N && !r->rc && !d->rowid_name; i++)
+	if (r->rc)
+		return;
+	close_key_gaps(d);
+	for (size_t i = 0; i < ROWID_NAMES_N && !d->rowid_name; i++)
 		d->rowid_name = describe_column(d, rowid_names[i]) ? NULL : rowid_names[i];
 }
 

@@ -41,7 +41,7 @@ struct described_column {
 	enum affinity affinity;	 /* of `type`, as in a table that is not STRICT */
 	enum column_storage storage;
 	bool not_null;
-	uint32_t key;	    /* position in the primary key from 1, or 0 */
+	uint32_t key;	    /* position in the primary key from 1, not counting repetitions; or 0 */
 	uint32_t stored_at; /* the number of columns before it that are not VIRTUAL */
 };
 

@@ -104,7 +104,6 @@ static int add_column(struct namespace *ns, struct target *s, struct schema_tabl
 		s->keys[d->key - 1] = s->columns_n;
 		s->keys_n++;
 	}
-
 	struct target_column *c = &s->columns[s->columns_n++];
 	if (!(c->name = sqlite3_mprintf("%s", d->name)))
 		return no_memory(e);

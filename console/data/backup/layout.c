@@ -73,7 +73,7 @@ static int read_columns(sqlite3 *db, struct layout_table *t, struct err *e)
 	}
 	for (uint32_t i = 0; i < d.columns_n && !rc; i++) {
 		const struct described_column *c = &d.columns[i];
-		if (c->key && c->key <= t->keys_n)
+		if (c->key && t->keys)
 			t->keys[c->key - 1] = t->columns_n;
 		if (c->storage == COLUMN_ORDINARY ||
 		    (c->storage == COLUMN_HIDDEN && is_hidden_extra(t, c->name)))

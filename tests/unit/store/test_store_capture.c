@@ -42,6 +42,18 @@ static void plain_rows_arrive(void **state)
 	assert_int_equal(rig_look(g->follower_dir, RIG_NS, "SELECT count(*) FROM t"), 0);
 }
 
+static void a_primary_key_may_repeat_a_column(void **state)
+{
+	struct rig *g = *state;
+
+	rig_must(g, "CREATE TABLE t(a, b, c, PRIMARY KEY(a COLLATE NOCASE, a, b)) WITHOUT ROWID");
+	rig_must(g, "INSERT INTO t VALUES('x', 1, 0), ('x', 2, 0), ('x', 3, 0)");
+	rig_must(g, "UPDATE t SET c = 5 WHERE b = 2");
+	rig_must(g, "DELETE FROM t WHERE b = 1");
+	rig_same(g);
+	assert_int_equal(rig_look(g->follower_dir, RIG_NS, "SELECT sum(b * 10 + c) FROM t"), 55);
+}
+
 static void an_update_that_changes_nothing_makes_no_entry(void **state)
 {
 	struct rig *g = *state;
@@ -536,6 +548,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(plain_rows_arrive),
+		TEST(a_primary_key_may_repeat_a_column),
 		TEST(an_update_that_changes_nothing_makes_no_entry),
 		TEST(half_failed_statements_leave_nothing),
 		TEST(a_request_is_all_or_nothing),

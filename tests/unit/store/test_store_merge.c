@@ -225,6 +225,18 @@ static void a_queue_is_merged_once(void **state)
 	SHOWS(REASONS, "");
 }
 
+static void a_primary_key_may_repeat_a_column(void **state)
+{
+	(void)state;
+	must(NULL, "CREATE TABLE t(id, a, b, PRIMARY KEY(id, id, a));"
+		   "INSERT INTO t VALUES(1, 1, 0), (1, 2, 0)");
+	cut_off(&one);
+	must(&one, "UPDATE t SET b = 5 WHERE a = 2");
+	merge(&one);
+	SHOWS(ROWS, "1:1:0 1:2:5");
+	SHOWS(REASONS, "");
+}
+
 static void an_executed_conflict_is_not_retried(void **state)
 {
 	const struct value retry[] = {value_int(MERGE_RETRY), value_int(1), value_null()};
@@ -619,6 +631,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_queue_is_merged_once),
+		TEST(a_primary_key_may_repeat_a_column),
 		TEST(an_executed_conflict_is_not_retried),
 		TEST(a_copy_of_any_age_is_merged_once),
 		TEST(a_position_without_checksums_lists_a_reused_number),
