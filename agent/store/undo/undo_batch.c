@@ -94,8 +94,8 @@ static int note_failure(struct item *it, int code, struct err *e)
 	if (code != ERR_SQL)
 		return code;
 	/* SQLite names the column that holds a key's expression, which users never see. */
-	bool is_internal =
-		e->detail.reason == REASON_DUPLICATE && strstr(e->text, "." MY_HIDDEN_PREFIX);
+	bool is_internal = e->detail.reason == REASON_DUPLICATE &&
+			   strstr(e->detail.object, "." MY_HIDDEN_PREFIX);
 	free(it->reason);
 	it->reason =
 		strdup(is_internal ? "another row has its value in a unique key on an expression"

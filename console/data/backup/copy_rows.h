@@ -87,7 +87,7 @@ struct copy_rows_options {
 	size_t names_n;
 	bool overwrite; /* rows that differ get the file's values */
 	bool run_triggers;
-	/* Schema changes were replayed on the file, so its tables' versions are outdated. */
+	/* Changes of tables were replayed on the file, so its ids and versions are outdated. */
 	bool is_altered;
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */

@@ -55,7 +55,7 @@ int copy_rows_read_ids(struct copy_rows *m, struct err *e)
 	m->live_ids = json_loadb((const char *)live.p, live.n, 0, NULL);
 	if (stamp_read(m->o.db, &stamp, &there, e) || stamp_read_ids(m->o.db, &m->file_ids, e))
 		return e->code;
-	m->has_ids = are_comparable(m, &stamp);
+	m->has_ids = !m->o.is_altered && are_comparable(m, &stamp);
 	return 0;
 }
 
@@ -129,14 +129,14 @@ int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struc
 	int64_t key = object_version_key(t->id, 0), version = stored_id(m->file_ids, key),
 		current = stored_id(m->live_ids, key);
 	/* Before the lineage began, tables may have changed without a record. */
-	int known = t->id && stored_id(m->file_ids, OBJECT_KEY_LINEAGE) && !m->o.is_altered &&
-		    version <= current;
+	int known = t->id && stored_id(m->file_ids, OBJECT_KEY_LINEAGE) && version <= current;
 	int rc = 0;
 
 	buf_init(&t->changes, SIZE_MAX);
 	for (int64_t v = version + 1; known == 1 && v <= current; v++)
 		known = read_change(m, t, v, e);
-	t->has_unknown_changes = !known && t->rules->now.columns_n && version != current;
+	t->has_unknown_changes =
+		!known && t->rules->now.columns_n && (version != current || m->o.is_altered);
 	if (known != 1)
 		return known;
 	for (size_t i = 0; i < t->file_columns.n && !rc; i++)

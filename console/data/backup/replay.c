@@ -1,5 +1,6 @@
 #include "console/data/backup/replay.h"
 
+#include "common/proto/logged_sql.h"
 #include "common/clock.h"
 #include "common/proto/loss.h"
 #include "common/proto/replay_wire.h"
@@ -203,6 +204,15 @@ static int begin_or_go_on(struct replay *r, const struct feed_line *l, struct er
 	return local_agent_execute(r->agent, "SAVEPOINT change", e);
 }
 
+/* Whether a statement may add, remove, rename or retype a table or column. */
+static bool changes_tables(struct slice sql)
+{
+	struct logged_sql s;
+
+	logged_sql_read(sql, &s);
+	return s.verb <= VERB_REDEFINE;
+}
+
 static int apply(struct replay *r, const struct feed_line *l, struct err *e)
 {
 	char label[200];
@@ -210,7 +220,7 @@ static int apply(struct replay *r, const struct feed_line *l, struct err *e)
 	snprintf(label, sizeof label, "change %" PRIu64 " of seq %" PRIu64 "%s%.80s%s", l->n,
 		 l->seq, l->table ? ", in table " : "", l->table ? l->table : "",
 		 l->table ? "," : "");
-	r->state.has_schema_changes |= l->op == FEED_DDL;
+	r->state.changes_tables |= l->op == FEED_DDL && changes_tables(l->sql);
 	if (l->op == FEED_DDL && !r->state.inexact_seq &&
 	    !json_object_get(l->document, "sql_hex") &&
 	    memmem(l->sql.p, l->sql.n, REPLACEMENT, sizeof REPLACEMENT - 1))

@@ -43,8 +43,8 @@ struct replay_state {
 	uint64_t reached_us; /* nor up to this time */
 	bool started;	     /* some line was of a feed that includes the namespace */
 	uint64_t transactions, changes;
-	bool has_schema_changes; /* among those changes */
-	uint64_t seq, time_us;	 /* of the last transaction applied; 0: none */
+	bool changes_tables;   /* one of them has created, dropped, renamed or altered a table */
+	uint64_t seq, time_us; /* of the last transaction applied; 0: none */
 	/* Transactions applied despite a time later than until.time_us (horizon.h); 0: none. */
 	uint64_t doubt_first, doubt_last;
 	/* The first schema change from which an older feed may have lost bytes that are not UTF-8.

@@ -492,9 +492,16 @@ int restore_item_copy_rows(struct restore_item *r)
 {
 	unsigned shards_n = r->stamp.options.of[OPTION_USER_SHARDS];
 	char as_of[CLOCK_TEXT_BYTES];
-	const struct restore_into o = {
-		r->cli, source(r),    origin(r), r->namespace, told,
-		r,	&r->progress, shards_n,	 as_of,	       r->forward.state.has_schema_changes};
+	const struct restore_into o = {.cli = r->cli,
+				       .path = source(r),
+				       .shown = origin(r),
+				       .namespace = r->namespace,
+				       .told = told,
+				       .ctx = r,
+				       .progress = &r->progress,
+				       .user_shards = shards_n,
+				       .as_of = as_of,
+				       .is_altered = r->forward.state.changes_tables};
 	struct err e = {0};
 	int code = EXIT_DONE;
 

@@ -140,6 +140,21 @@ run_is 0 'a backup is brought forward past ALTER TABLE' d restore "$WORK/early.d
 	--until "$(sqlite3 "$WORK/late.db" 'SELECT seq FROM drover_backup')"
 rows_are 'SELECT count(*), count(DISTINCT v) FROM choices' 2:1 'whose conversions are not made twice'
 
+my "CREATE TABLE swapped(id INT PRIMARY KEY, a INT, b INT); INSERT INTO swapped VALUES(1, 10, 20)"
+must backup "$WORK/unswapped.db"
+my "ALTER TABLE swapped RENAME COLUMN a TO b, RENAME COLUMN b TO a"
+must backup "$WORK/swapped.db"
+my 'DELETE FROM swapped'
+run_is 0 'a backup is brought forward past a swap of names' d restore "$WORK/unswapped.db" --into main --table swapped \
+	--until "$(sqlite3 "$WORK/swapped.db" 'SELECT seq FROM drover_backup')"
+rows_are 'SELECT a, b FROM swapped' 20:10 'which is not made twice either'
+
+my "CREATE TABLE twice(id INT PRIMARY KEY, s INT, a DATETIME ON UPDATE NOW(), b DATETIME ON UPDATE NOW());
+	INSERT INTO twice VALUES(1, 1, '2001-01-01', '2002-01-01'); UPDATE twice SET s = 2, a = a"
+run d search wal table:main.twice op:update -o json
+run_is 0 'an update of one of two timestamps is undone' d undo "$(j '$_->{matches}[0]{position}')" -d main --yes
+rows_are 'SELECT s, YEAR(a), YEAR(b) FROM twice' 1:2001:2002 'and both are as before'
+
 must backup enable "$WORK/repository"
 my 'UPDATE computed SET v = 15; DELETE FROM computed'
 run d search wal table:main.computed op:delete -o json
