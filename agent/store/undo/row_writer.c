@@ -14,7 +14,7 @@ struct row_writer {
 	uint32_t key_n;
 	bool derives; /* the table computes some of its columns */
 	sqlite3_stmt *select, *write[UNDO_VERBS];
-	struct undo_cell *before, *after;
+	struct undo_cell *before, *after, *reverted;
 	struct value *params;
 	struct buf found;
 };
@@ -96,10 +96,12 @@ int row_writer_new(struct row_writer **ret_writer, struct target *s, struct err 
 		w->derives |= s->columns[i].derived;
 	w->before = calloc(w->width, sizeof *w->before);
 	w->after = calloc(w->width, sizeof *w->after);
+	w->reverted = calloc(w->width, sizeof *w->reverted);
 	w->params = calloc(w->width + w->key_n, sizeof *w->params);
 	buf_init(&w->found, SIZE_MAX);
 
-	int code = w->before && w->after && w->params ? prepare_select(w, e) : no_memory(e);
+	int code = w->before && w->after && w->reverted && w->params ? prepare_select(w, e)
+								     : no_memory(e);
 	if (code)
 		row_writer_free(w);
 	else
@@ -117,6 +119,7 @@ void row_writer_free(struct row_writer *w)
 	buf_done(&w->found);
 	free(w->before);
 	free(w->after);
+	free(w->reverted);
 	free(w->params);
 	free(w);
 }
@@ -182,24 +185,44 @@ static int note_result(struct row_write *r, struct err *e)
 	return buf_ok(&r->after) ? 0 : no_memory(e);
 }
 
-/* The table's rules have set the ON UPDATE timestamps that the update did not change. Writes the
- * wanted values in a second update, which the rules accept because nothing else changes. */
-static int reset_timestamps(struct row_write *r, struct err *e)
+/* Does nothing and returns 0 if the row's ON UPDATE timestamps have the wanted values. Otherwise it
+ * returns 1, after writing those values. With `reverts`, it instead gives those that have them
+ * their values in r->after. */
+static int write_timestamps(struct row_write *r, bool reverts, struct err *e)
 {
 	struct row_writer *w = r->writer;
-	struct rd columns = rd_of(r->change.timestamps);
 	bool differs = false;
 
-	undo_cells_get(buf_slice(&r->after), w->before, w->width);
-	while (rd_ok(&columns) && rd_left(&columns)) {
+	if (load(r, e) || find(w, w->after, &w->found, e) < 0)
+		return e->code;
+	undo_cells_get(buf_slice(&w->found), w->before, w->width);
+	undo_cells_get(buf_slice(&r->after), w->reverted, w->width);
+	for (struct rd columns = rd_of(r->change.timestamps);
+	     rd_ok(&columns) && rd_left(&columns);) {
 		uint64_t i = rd_varint(&columns);
-		if (i < w->width && !value_eq(&w->before[i].value, &w->after[i].value)) {
-			w->before[i] = w->after[i];
-			differs = true;
-		}
+		if (i >= w->width)
+			continue;
+		bool is_wanted = value_eq(&w->before[i].value, &w->after[i].value);
+		differs |= !is_wanted;
+		if (!reverts || is_wanted)
+			w->before[i] = reverts ? w->reverted[i] : w->after[i];
 	}
 	memcpy(w->after, w->before, w->width * sizeof *w->after);
-	return differs ? write_row(w, UNDO_UPDATE, e) : 0;
+	return !differs ? 0 : write_row(w, UNDO_UPDATE, e) ? e->code : 1;
+}
+
+/* The table's rules set each ON UPDATE timestamp that an update does not change. A second update
+ * corrects those, but then the rules set the others. So a third lets all be wrong, and a fourth,
+ * which changes all, corrects them. */
+static int reset_timestamps(struct row_write *r, struct err *e)
+{
+	int rc = write_timestamps(r, false, e);
+
+	if (rc == 1)
+		rc = write_timestamps(r, true, e);
+	if (rc == 1)
+		rc = write_timestamps(r, false, e);
+	return rc < 0 ? rc : 0;
 }
 
 int row_write_insert(struct row_write *r, struct err *e)
