@@ -56,8 +56,8 @@ void executor_submit(struct executor *s, struct job *take_job)
 	struct executor_mail *m = malloc(sizeof *m);
 	bool at_once = take_job->kind != JOB_SQL || store_is_step(&take_job->sql);
 
-	/* It may be queued behind a long statement. If its client sent it again meanwhile, any
-	 * error of the second attempt would be an unknown outcome. */
+	/* Report the job as in progress, since it may be queued behind a long statement. If its
+	 * client sent it again meanwhile, any error of that attempt would be an unknown outcome. */
 	if (take_job->kind == JOB_SQL) {
 		job_takes_long(take_job);
 		job_works(take_job, true);

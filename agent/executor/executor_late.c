@@ -26,10 +26,9 @@ uint64_t executor_look_at_late(struct executor *s)
 {
 	uint64_t now_ms = clock_mono_ms();
 
-	/* It looks in fixed intervals, also between batches: otherwise the time of the next look
+	/* Check at fixed intervals, also between batches. Otherwise the time of the next check
 	 * would change with every batch, and each time the executor's thread would have to be
-	 * woken.
-	 */
+	 * woken. */
 	if (!s->inflight && s->late_ms == 0)
 		return UINT64_MAX;
 	if (now_ms < s->late_ms + LOOK_MS)

@@ -185,7 +185,7 @@ static void propose_mark(struct executor *s, uint64_t version)
 	if (!s->ready || s->stalled_until_ms != 0 || s->proposing || s->fence || s->taken_back ||
 	    s->want_flush)
 		return;
-	/* The log refuses it at once while its disk is full. */
+	/* Pause between attempts: while the disk is full, the log refuses a mark at once. */
 	if (version == o->proposed && clock_mono_us() < o->again_us)
 		return;
 

@@ -23,7 +23,7 @@ void executor_on_proposed(struct executor *s, struct batch *b, uint64_t index, u
 	s->proposing = NULL;
 	s->proposing_void = false;
 	if (index != 0 && s->leader && term == s->term) {
-		/* If the batch was rolled back since, the log brings it again. */
+		/* A batch that was rolled back meanwhile is applied again from the log. */
 		INVARIANT(index > s->applied);
 		b->index = index;
 		b->term = term;

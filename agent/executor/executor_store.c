@@ -1,4 +1,4 @@
-/* What an executor's store is given: its settings, and its ways back to the node. */
+/* The options of an executor's store: its settings, and its callbacks into the node. */
 #include "agent/executor/executor_state.h"
 
 #include "agent/members/features.h"

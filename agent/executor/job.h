@@ -73,7 +73,7 @@ struct job {
 	uint64_t deadline_ms;
 	uint32_t age_ms;     /* when it arrived, if it was sent again (common/proto/resend.h) */
 	bool resolved;	     /* the namespace was looked up in an up-to-date namespace list */
-	bool may_be_loading; /* agent/request/base/loading.h: it is not forwarded before that */
+	bool may_be_loading; /* don't forward it until `resolved` (request/base/loading.h) */
 	bool unplaced;	     /* its statements may name another namespace than sql.namespace */
 	bool linearizable;   /* a read for which the namespace's name must be current too */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
@@ -91,7 +91,7 @@ struct job {
 		 * for next, and for which version. */
 		uint32_t options_group;
 		uint64_t options_version;
-		bool drops; /* it is such a DROP */
+		bool drops; /* a DROP that waits until it is in effect */
 	} change;
 	struct slice files; /* its file operations; .p NULL: it is another request */
 	bool formats;	    /* the request creates a file system */

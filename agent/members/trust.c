@@ -192,7 +192,7 @@ static int note_tls_key(struct trust *t, const uint8_t *secret, struct err *e)
 	return rc;
 }
 
-/* r then points into *ret_row. */
+/* For a node's certificate, sets r->hosts to the member's addresses, which point into *ret_row. */
 static void say_hosts(const struct trust *t, struct cert_request *r, struct member_row *ret_row)
 {
 	if (r->kind == LINK_NODE && member_list_find_name(t->o.members, r->name, ret_row)) {
@@ -476,7 +476,7 @@ static void watch_end(struct trust *t)
 void trust_look(struct trust *t, bool now)
 {
 	pthread_mutex_lock(&t->lock);
-	/* Before ca.crt, so that a node that reports a plan also trusts the authority for it. */
+	/* Read the plan before ca.crt, so a node that reports a plan also trusts its authority. */
 	bool replanned = regain_look(t->regain);
 	/* Read first, so that a certificate that has just arrived is not replaced. */
 	read_if_changed(t, now);

@@ -123,8 +123,8 @@ static void discount_version(struct store_request *r)
 	sql_result_done(&r->results, sums.changes - 1, 0);
 }
 
-/* A full leader is about to hand over, perhaps without knowing it yet. The cluster client repeats
- * the write until then, as it does for native clients and for those of other nodes. */
+/* Might another node have disk space for the write? A leader whose disk is full then hands over
+ * soon, and the cluster client retries until it has, as for native clients and other nodes. */
 static bool may_fit_elsewhere(const struct job *job)
 {
 	return job->sql.step == SQL_STEP_NONE && job->sql.mode != SQL_READ &&

@@ -245,8 +245,8 @@ static void stay(struct job *job, bool maybe_done, int status, const char *text)
 	job_fail_finally(job, maybe_done ? ERR_UNKNOWN_OUTCOME : status, maybe_done ? lost : text);
 }
 
-/* An older node cannot decode the field, but then there are only roles, and SQL_READ restricts a
- * reader. */
+/* Returns sql_request.denied for the forwarded request. An older node cannot decode that field, but
+ * its cluster has only roles, so the field stays 0 and SQL_READ restricts a reader. */
 static uint32_t denied_of(const struct job *job)
 {
 	uint32_t privileges = job_privileges(job);

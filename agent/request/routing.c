@@ -254,7 +254,8 @@ static void route_read(struct job *job)
 	}
 }
 
-/* Another node asks only the leader, so that all steps reach the same one. */
+/* May this node hold the job's snapshot? For a request from another node only the leader may, so
+ * that all steps reach the same node. */
 static bool may_hold_snapshot(const struct job *job, bool leads)
 {
 	const struct service *svc = job->service;

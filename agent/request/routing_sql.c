@@ -55,7 +55,7 @@ static bool needs_tailored_weights(struct slice sql)
 	return marks_is_tailored(sql);
 }
 
-/* Quotes in a parameter such as $a(') could hide the verb. */
+/* May the text contain a CREATE? Quotes in a parameter such as $a(') could hide that word. */
 static bool may_create(struct slice sql)
 {
 	struct token t;

@@ -134,7 +134,7 @@ void route_forget(struct caller *k); /* the target is not the leader, or is down
 void discovery_ask(struct client *c, unsigned node, unsigned slot);
 
 /* request.c */
-void request_retry(void *ctx); /* the timer's */
+void request_retry(void *ctx); /* callback of the retry timer */
 rpc_done request_done;
 void request_try(struct caller *k);
 

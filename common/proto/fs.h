@@ -138,8 +138,8 @@ enum fs_verb {
 
 	/* Writes of the agents' own background work (agent/chunks/). */
 	/* Ends sessions that have been silent for too long; number: how many. Also deletes what is
-	 * left of large files. Call it at least every FS_SILENCE_MS / 2: after a longer gap, when
-	 * nobody could be heard, sessions get their time anew. */
+	 * left of large files. Call it at least every FS_SILENCE_MS / 2: after a longer gap, in
+	 * which no heartbeat could arrive, the sessions' timeouts restart. */
 	FS_EXPIRE = 128,
 	FS_COPY,   /* data: fs_copy, for each a change of who holds which chunk; number: how many
 		      were made. FS_SPARE: a copy is only given up if as many others are good as the

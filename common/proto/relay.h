@@ -64,7 +64,7 @@ enum relay_kind {
 	RELAY_CLOSED,	   /* the session has ended, and must not be resumed */
 	RELAY_UNAVAILABLE, /* the session must go on with another connection */
 	/* From the proxy, only to a node that has reported RELAY_REPLAY_LOST. */
-	RELAY_REWIND,	/* to these items, which are all of an earlier DONE */
+	RELAY_REWIND,	/* restore these items: the whole state at an earlier DONE */
 	RELAY_VALUES,	/* of the next command */
 	RELAY_REPLAYED, /* every response was the same */
 };
@@ -134,8 +134,8 @@ bool relay_position_next(struct rd *r, struct relay_position *ret_position);
 /* An item is a varint key and a byte string. An empty one removes the key. */
 bool relay_item_next(struct rd *r, uint64_t *ret_key, struct slice *ret_value);
 
-/* Does nothing follow this command, given the flags of the last DONE? The client expects no
- * response to these two, but closing a statement may unpin its session. */
+/* Does the node send no DONE for this command? `flags` are those of the last DONE. The client
+ * expects no response to either command, but closing a statement may unpin its session. */
 static inline bool relay_is_unanswered(uint8_t command, uint8_t flags)
 {
 	return command == COM_STMT_SEND_LONG_DATA ||

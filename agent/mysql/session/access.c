@@ -48,7 +48,8 @@ bool access_lookup(void *session, struct slice account, struct slice database, s
 	return true;
 }
 
-/* SELECT on all databases is not enough: it has never shown other accounts' grants. */
+/* Only an admin, or an account with SELECT granted on `mysql` or on mysql.`table`, sees other
+ * accounts' grants. SELECT on all databases is not enough, and never has been. */
 struct grant *access_grants(void *session, const char *table, size_t *ret_n)
 {
 	struct users *users = users_of(session);

@@ -165,7 +165,7 @@ static bool remember_classes(struct mysql_session *s)
 	return rc >= 0;
 }
 
-/* A new database keeps the collation that it was given. */
+/* After CREATE DATABASE with a collation, submits a write that stores it. true: it has done so. */
 static bool keeps_collation(struct mysql_session *s)
 {
 	struct query_run *run = &s->run;
@@ -249,7 +249,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 	query_succeed(s, (uint64_t)sum.affected, counts_id(s, &sum));
 }
 
-/* The statement itself, and not the COMMIT that it has waited for. */
+/* Has the statement itself, not a COMMIT before it, failed on a duplicate that is not named? */
 static bool met_unnamed_duplicate(const struct query_run *run, const struct sql_answer *a)
 {
 	return run->purpose == FOR_QUERY && run->d.hides_duplicate && a->status == ERR_SQL &&

@@ -49,7 +49,7 @@ static bool is_for_cluster(const struct mysql_session *s, const char *name)
 	return is_persist(name) || (s->failover && is_global(name));
 }
 
-/* `name` as SET has it: "@@autocommit", "@mine". Those of SET GLOBAL are not the session's. */
+/* Notes a change for session tracking, except SET GLOBAL. `name` is "@@autocommit" or "@mine". */
 static void track_variable(struct session_track *t, const char *name)
 {
 	const struct setting *s;

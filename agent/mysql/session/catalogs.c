@@ -209,7 +209,8 @@ const struct catalog *catalogs_for_plan(void *session, const char *database)
 				: own && own->stale ? NULL
 						    : catalogs_known(s, database);
 
-	/* It may have been read for another user; this one's own request for it is refused. */
+	/* The catalog may be cached for another user. Without privileges, this user must request
+	 * it, and is then refused. */
 	if (!found || !access_privileges(s, database))
 		return NULL;
 	catalog_set_default(found, variables_default_collation(&s->variables));

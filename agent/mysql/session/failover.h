@@ -75,7 +75,7 @@ struct failover_record {
 /* All zero at first. */
 struct failover {
 	struct failover_record record;
-	char database[SQL_NAMESPACE_MAX]; /* the session's, as the record last took it in */
+	char database[SQL_NAMESPACE_MAX]; /* the session's database at the record's last update */
 	bool several;			  /* the current command has several statements */
 	bool wrote;			  /* it has had the response to a write */
 	bool unsent;			  /* the proxy needs the record before the next write */

@@ -409,8 +409,8 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 		site.params_n = prepared->params_n;
 		site.binary = !prepared->name[0];
 		site.dynamic = !site.binary;
-		/* EXECUTE leaves the client's text where it was; but this may be an argument's
-		 * argument. */
+		/* Under EXECUTE, x is in the prepared text and not in run.at, unless the call is
+		 * part of an argument of another routine. */
 		if (prepared->name[0] && p->routines.wants != WANTS_ARGUMENTS)
 			site.sql = prepared->text;
 	}

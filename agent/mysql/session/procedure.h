@@ -40,7 +40,8 @@ const struct routine_frame *procedure_frame(const struct procedure *p);
 unsigned procedure_depth(const struct procedure *p);
 /* The depth of the innermost function's statements; 0: there is none. */
 unsigned procedure_function_depth(const struct procedure *p);
-/* Is one of them a function? *ret_depth is then that of the outermost one's caller. */
+/* Is any running routine a function? *ret_depth is then the depth of the outermost function's
+ * caller. */
 bool procedure_in_function(const struct procedure *p, unsigned *ret_depth);
 void procedure_free(struct mysql_session *s);
 

@@ -110,7 +110,8 @@ struct killing {
 	bool found, allowed, runs;
 };
 
-/* A session that waits for its client to send or read ends its statement when the client does. */
+/* Sets k->runs if `at` is the killed session and is still executing. One that waits for its client
+ * does not count: its statement ends only when the client sends or reads. */
 static void check_if_named(struct mysql_session *at, void *killing)
 {
 	struct killing *k = killing;

@@ -201,7 +201,8 @@ void replayable_stepped(struct mysql_session *s, const struct sql_answer *a)
 		take_ids(r, a);
 }
 
-/* The leader has then rolled it back, but the session would learn that only at its next step. */
+/* Has the transaction passed a time limit? The leader has then rolled it back, but the session
+ * would learn that only at its next step. */
 static bool has_expired(const struct mysql_session *s)
 {
 	const struct agent_conf *conf = s->shared->conf;

@@ -256,7 +256,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 
 	if (s->failover)
 		replayable_fill(s, &head);
-	/* Of the steps, exactly COMMIT can be sent again. */
+	/* COMMIT is the only step with a sequence number, so only it can be sent again. */
 	INVARIANT(head.step == SQL_STEP_NONE || (head.step == SQL_STEP_COMMIT) == !!head.sequence);
 	INVARIANT(head.step == SQL_STEP_NONE || (head.client && head.transaction));
 	budget_clear(&s->run.answer);

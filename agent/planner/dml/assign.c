@@ -144,7 +144,7 @@ void changed_assign(struct emit *m, struct changed *c, const struct ast *assignm
 		stored_assigned(m, a->first->next, c->table, &to);
 		m->by_row = false;
 		bool kept = varies && !(to.flags & MY_FREE) && needs_once(m, assignments, a);
-		if (kept) { /* an upsert can change a row twice */
+		if (kept) { /* the key has the old value too: an upsert can change a row twice */
 			once.row = TERM(m, "(%._rowid_||quote(%.%))", table, table,
 					term_name(m, to.name));
 			changed_once(m, c, at, once);

@@ -4,8 +4,8 @@
 
 #include "agent/planner/expr/scope.h"
 
-/* A table whose columns can be rebound while a statement is written: `a` in SET b = a is what a was
- * set to before. */
+/* The row that an UPDATE or upsert changes. Assigning a column rebinds its name, so in SET a = 1, b
+ * = a the second `a` means the new value. */
 struct changed {
 	const struct my_table *table;
 	struct scope_table scope;
@@ -14,14 +14,14 @@ struct changed {
 	bool nullable; /* a trigger sees the row first, and NOT NULL is checked later */
 };
 
-/* false: no memory. `alias`: by which the statement calls it. */
+/* false: no memory. `alias` is the statement's name for the table. */
 bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, struct slice alias);
 /* Removes the output from `at` on and makes it the column's value. */
 void changed_take(struct emit *m, struct changed *c, uint32_t column, size_t at);
 /* Makes the expression from `at` on keep its value for a row, however often it is written. */
 struct changed_once {
 	uint32_t slot;		/* unique within the statement */
-	const struct term *row; /* has another value for the next row */
+	const struct term *row; /* an expression whose value differs from row to row */
 	struct slice after; /* another such expression, which is evaluated first; may be empty */
 };
 void changed_once(struct emit *m, const struct changed *c, size_t at, struct changed_once how);
@@ -36,8 +36,9 @@ void changed_refuse(struct emit *m, const struct my_table *t, uint32_t column);
 /* Reads `a = x, b = y`; each x sees the assignments before it. `by_row`: they are evaluated where
  * `rowid` means the row, and a value that does not fit fails only there. */
 void changed_assign(struct emit *m, struct changed *c, const struct ast *assignments, bool by_row);
-/* Writes the new value of an ON UPDATE column that `c` does not set. A row that stays as `old` has
- * it keeps its time. For any other column, writes nothing and returns false. */
+/* Writes the new value of an ON UPDATE column that `c` does not set: the current time, or its `old`
+ * value if no assignment changes the row. For any other column, writes nothing and returns
+ * false. */
 bool changed_touch(struct emit *m, const struct changed *c, const struct scope_column *old,
 		   uint32_t column);
 /* Writes `a`=…,`b`=… */

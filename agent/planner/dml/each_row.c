@@ -157,8 +157,9 @@ static void end_script(struct emit *m)
 
 /* --- writes of one row --- */
 
-/* IGNORE does not apply to the statements of triggers, and an error of a foreign key does not say
- * whose it is. So it is ignored only if no trigger can have run. */
+/* Returns the my_counted() call with the errors that IGNORE skips. IGNORE does not apply inside
+ * triggers, and a foreign key error does not name its statement, so that error is skipped only if
+ * no trigger can have run. */
 static const struct term *counted(struct emit *m, const struct ast *x, const struct my_table *t,
 				  enum word event)
 {

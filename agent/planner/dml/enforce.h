@@ -1,13 +1,13 @@
-/* In tables of format 1, CHECKs with functions that SQLite lacks. The stored table does not have
- * them, so they are evaluated with the new values of a row, where MySQL's clients write it. */
+/* Enforces the CHECKs of format 1 tables that use functions which SQLite lacks. The stored table
+ * omits them, so the statements of MySQL clients evaluate them on each row's new values. */
 #ifndef DROVER_AGENT_PLANNER_DML_ENFORCE_H
 #define DROVER_AGENT_PLANNER_DML_ENFORCE_H
 
 #include "agent/planner/dml/assign.h"
 
 bool check_needed(struct emit *m, const struct my_table *t);
-/* Around the value that was written from `at` on: an error, unless all CHECKs are met. Their
- * columns are those of the scope. */
+/* Wraps the value that was written from `at` on, so that it fails unless all CHECKs are met. Their
+ * column names are resolved in the current scope. */
 void check_put(struct emit *m, const struct my_table *t, size_t at);
 /* The same for assignments. */
 void check_changed(struct emit *m, struct changed *c);

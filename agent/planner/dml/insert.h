@@ -15,11 +15,11 @@ struct insert {
 	const struct ast *x;
 	const struct my_table *table;
 	struct slice classes; /* of its columns, if the rows come from a dump: dump/dump_rows.h */
-	bool numbers;	      /* catalog.h */
+	bool numbers;	      /* SQLite's rowid is the primary key, and generates ids */
 	uint32_t *columns;    /* as the statement lists them, then those that get a
 				 default here */
 	uint32_t listed_n, columns_n;
-	uint32_t numbered;	    /* in `columns`: UINT32_MAX if the statement leaves it out */
+	uint32_t numbered;	    /* AUTO_INCREMENT's place in `columns`, or UINT32_MAX */
 	struct slice defaults;	    /* the values after those of the statement: ",1,'a'" */
 	uint32_t late_n;	    /* the last of `columns`: their defaults name other columns */
 	const bool *given;	    /* columns that a trigger sets; NULL: none */

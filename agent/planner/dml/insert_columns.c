@@ -77,7 +77,7 @@ static bool is_listed(const struct insert *in, uint32_t column)
 	return false;
 }
 
-/* SQLite's definition has the plain defaults, and the current time. */
+/* Does SQLite fill in the column if it is omitted? It has literal defaults and the current time. */
 static bool defaults_itself(const struct my_column *c)
 {
 	static const char now[] = "current_timestamp";
@@ -186,7 +186,7 @@ static void add_defaults(struct emit *m, struct insert *in)
 		    (!defaults_itself(&t->columns[i]) || is_defaulted_key(t, i)) &&
 		    !insert_is_late(m, &t->columns[i]))
 			add_default(m, in, i);
-	/* SQLite wants at least one. */
+	/* SQLite requires at least one column in the list. */
 	for (uint32_t i = 0; i < t->columns_n && in->columns_n == 0 && emit_ok(m); i++)
 		if (!insert_is_generated(&t->columns[i]))
 			add_default(m, in, i);

@@ -248,8 +248,8 @@ static bool may_divide(const struct insert *in)
 	       !ast_find(in->x, AST_RETURNING) && !plan_params(in->x);
 }
 
-/* SQLite compares each constant expression of a statement with all others. So that many rows with
- * expressions stay quick, they are divided among several statements: how many are in each. */
+/* Returns the number of rows per statement; UINT32_MAX: all in one. SQLite compares each constant
+ * expression of a statement with all others, so many rows with expressions are split up. */
 static uint32_t share_of(const struct insert *in, const struct ast *rows)
 {
 	uint32_t n = ast_count(rows);

@@ -414,7 +414,7 @@ static bool is_late(struct emit *m, struct value in, bool number, const struct m
 	return fault.number || fault.cut;
 }
 
-/* SQLite's rules take values as they are. */
+/* Writes a value for a MY_FREE column, which follows SQLite's typing rules instead of MySQL's. */
 static void put_free(struct emit *m, const struct ast *x, const struct my_column *column)
 {
 	struct value v;

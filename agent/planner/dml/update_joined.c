@@ -349,7 +349,7 @@ static void update_one(struct emit *m, const struct ast *x, const struct update_
 	emit_insert(m, start, "(SELECT ");
 	if (joins && is_limited(x))
 		emit_wrap(m, start, "(SELECT * FROM ", ")");
-	/* The first row that is joined counts. */
+	/* If the join matches a row several times, the first match supplies its values. */
 	emit_put(m, joins ? " GROUP BY 1) AS ` new`" : ") AS ` new`");
 	m->scope = NULL;
 	put_update(m, x, &row, base.checked, start);
@@ -359,7 +359,8 @@ static void update_one(struct emit *m, const struct ast *x, const struct update_
 
 #define KEPT "my_variable(31" /* rows as JSON; their texts begin with a letter for the type */
 
-/* Writes what one table gets, and returns how many values there are. */
+/* Writes the select items for one target: its rowid and new values, numbered from n. Returns the
+ * next number. */
 static unsigned put_new(struct emit *m, const struct ast *set, struct scope *scope,
 			const struct update_target *t, unsigned n)
 {

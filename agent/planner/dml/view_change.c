@@ -87,7 +87,8 @@ static uint32_t source_column(const struct sources *s, unsigned i, const struct 
 	return s->n > 1 ? VIEW_OTHER_TABLE : VIEW_EXPRESSION;
 }
 
-/* Does each of its rows come from one row of FROM? The releases ignore ALGORITHM and windows. */
+/* Does each row of the view come from one row of its FROM? ALGORITHM and window functions count
+ * only with mysql_compat, since earlier releases ignore them. */
 static bool is_mergeable(const struct emit *m, const struct my_table *view, const struct ast *query)
 {
 	const struct ast *items = ast_find(query, AST_ITEMS);
@@ -191,13 +192,13 @@ uint32_t view_column(struct emit *m, const struct view_base *base, const struct 
 	return emit_ok(m) ? base->columns[i] : UINT32_MAX;
 }
 
-/* --- INSERT and REPLACE: into the table, with its names --- */
+/* --- INSERT and REPLACE: rewritten to name the underlying table and its columns --- */
 
 struct renaming {
 	const struct view_base *base;
 	const struct ast *alias; /* of the new row, or NULL */
 	bool is_target;		 /* only a column of the view can stand here */
-	bool in_query;		 /* whose own tables may have the name */
+	bool in_query;		 /* inside a query, where a name may mean that query's column */
 };
 
 static void rename_column(struct emit *m, struct ast *x, struct renaming r)

@@ -45,8 +45,9 @@ void view_check_delete(struct emit *m, const struct view_base *base);
 bool view_is_planned(const struct catalog *c, const struct catalog_table *t);
 /* Makes an INSERT into a view one into its table. */
 void view_insert(struct emit *m, struct ast *insert);
-/* With m->checked, rows that a statement changes are remembered by my_keep(VIEW_LIST, rowid). These
- * go before and after the statement: the rows must be in the view then. `checked` may be NULL. */
+/* With m->checked, my_keep(VIEW_LIST, rowid) records the rows that a statement changes. Call
+ * view_forget() before the statement to clear that list, and view_check() after it to fail unless
+ * those rows are in the view. `checked` may be NULL. */
 void view_forget(struct emit *m, const struct view_base *checked);
 void view_check(struct emit *m, const struct view_base *checked);
 /* A view's comment is the client's query, followed by its WITH CHECK OPTION. */

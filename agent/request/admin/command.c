@@ -411,7 +411,7 @@ static void end_proxied(struct job *job)
 	json_decref(activity);
 }
 
-/* Does the client ask about the cluster? Other clients have chosen this node, or accept any. */
+/* Does the client want the cluster's current state? Others have chosen this node, or accept any. */
 static bool wants_leader(const struct job *job)
 {
 	return !job->local && job->sql.level == SQL_LINEARIZABLE && !(job->sql.flags & SQL_FRESH);

@@ -43,8 +43,8 @@ struct local_request {
 	/* NULL, or the node to which the request is first forwarded, or 0 for the leader. If it is
 	 * forwarded, this is set to the node that has responded. */
 	uint32_t *node;
-	/* If it reads no table, the answer's index may be only the one that it waited for. SQLite
-	 * then does not have to parse a changed schema for it. */
+	/* If the request reads no table, the response need not report the namespace's applied
+	 * index, only the one waited for. That saves SQLite from parsing a changed schema. */
 	bool needs_no_index;
 	/* Hidden tables that the protocol itself has put into the statements: the user's own
 	 * per-user tables (per_user/route.h), and the temporary tables whose names have this
@@ -110,7 +110,7 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 
 /* Does every member understand the feature? (features.h) */
 bool local_feature_on(const struct service *svc, enum feature feature);
-/* Is it unknown yet, but may be enabled soon? false if a member is too old for it. */
+/* Is the feature off, but possibly enabled soon? false if a member is too old for it. */
 bool local_feature_awaited(struct service *svc, enum feature feature);
 /* All metrics, as text. */
 void local_metrics(struct service *svc, struct buf *b);

@@ -155,7 +155,7 @@ struct service {
 	/* Expiry of the certificates in use for HTTPS and from mysql.crt; 0: there is none. */
 	atomic_uint_fast64_t https_until_s, mysql_until_s;
 	_Atomic uint8_t mysql_print[32]; /* SHA-256 of the MySQL port's certificate */
-	atomic_bool disk_hung;		 /* and the other nodes' disks work: requests go there */
+	atomic_bool disk_hung;		 /* only this node's disk hangs: send requests elsewhere */
 	atomic_bool draining; /* the node is about to stop, and proxies should leave it */
 	atomic_uint_fast64_t lease_reads[CORE_GROUPS_MAX]; /* reads that the lease has confirmed */
 };

@@ -45,8 +45,8 @@ struct backlog {
 	uint64_t rebased_us,
 		rebase_us; /* when the branch was last checked, and how long it took to build */
 	uint64_t used_us;
-	/* While its namespace is missing, else 0: since when the leader is asked to take the queue,
-	 * and since when there has been no namespace that could. */
+	/* Only while its namespace is missing, else 0: when the queue was offered to a new
+	 * namespace of the same name, and since when no namespace has been able to take it. */
 	uint64_t offered_us, unwanted_us;
 };
 

@@ -178,7 +178,8 @@ static bool has_same_row(struct conflict_lines *l, enum conflict_column column)
 		       : value_eq(&row, &l->stored[column]);
 }
 
-/* Only the line of the cause, which has a detail, can follow a gap. */
+/* Does the last stored line belong to the current line? Lines may be missing before the line of the
+ * cause, which has a detail, so that one is matched by its table and rows. */
 static bool is_stored(struct conflict_lines *l)
 {
 	if (!l->has_stored || l->stored[CONFLICT_ID].i != l->head[CONFLICT_ID].i)

@@ -96,7 +96,7 @@ static int admit(struct job *job, const struct conflict_statement *c, struct err
 	if (!features_on(job->service->features, FEATURE_NAMESPACE_OPTIONS))
 		return features_missing(job->service->features, FEATURE_NAMESPACE_OPTIONS,
 					"offline writes", e);
-	/* It would overtake the queue. */
+	/* Forwarding the statement would overtake this replica's queued writes. */
 	if ((job->local || job->sql.flags & SQL_OFFLINE) &&
 	    offline_serves(job->service->offline,
 			   c->namespace[0] ? slice_str(c->namespace) : job->sql.namespace))
@@ -109,7 +109,7 @@ static int admit(struct job *job, const struct conflict_statement *c, struct err
 	if (c->verb == CONFLICT_SET_POLICY && !(job_privileges(job) & PRIVILEGE_ALTER))
 		return err_set(e, ERR_AUTH, "user '%s' needs the privilege ALTER to set a policy",
 			       job_user(job));
-	/* A retry makes changes that nobody has checked. */
+	/* RETRY CONFLICT makes changes whose privileges are not checked yet, so restrict them. */
 	job->sql.denied |= PRIVILEGES_OF_SQL & ~job_privileges(job);
 	return 0;
 }

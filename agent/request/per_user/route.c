@@ -210,8 +210,9 @@ static bool is_drop(const struct route *r)
 	       names_dropped(sql_first_statement(&r->job->asked).text, name, sizeof name);
 }
 
-/* Would an outdated directory do harm, instead of making the request fail? A transaction must not
- * wait for a commit that it may prevent, but it runs on the leader. */
+/* Must the directories be current, because an outdated one would do harm and not just fail the
+ * request? Never for a transaction's later steps: they must not wait for a commit that they may be
+ * blocking, and they run on the leader anyway. */
 static bool needs_current(const struct route *r)
 {
 	const struct sql_request *q = &r->job->asked;
@@ -370,7 +371,8 @@ static int create(struct route *r, const char *table, struct err *e)
 	return WAITS;
 }
 
-/* A replica's filter may have left out a table that has rows. */
+/* May the empty definition be read in place of the user's table? Not at a replica with a table
+ * filter, which may have left out a table that has rows. */
 static bool may_read_definition(const struct route *r, const char *table)
 {
 	const struct service *svc = r->job->service;

@@ -13,7 +13,7 @@ struct finding {
 
 void checks_add(struct check_outcome *o, struct finding finding, const char *detail, ...)
 	__attribute__((format(printf, 3, 4)));
-/* The command that upgrades nodes like this one; NULL: it takes more than that. */
+/* The command that upgrades nodes with this one's `control`; NULL: no single command does. */
 const char *checks_upgrade_command(const struct conf_node *node);
 /* These return a field of a status, or record why it is missing and return NULL. */
 const json_t *checks_node_field(struct check_outcome *o, const struct cluster_node *node,

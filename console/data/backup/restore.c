@@ -230,8 +230,8 @@ static bool is_large(const struct restore *r, const char *table)
 	return large;
 }
 
-/* An index that depends on SQLite's version might refuse rows, which the cluster keeps if the index
- * comes after them. */
+/* Is the index created before the rows? A large table's is, unless it depends on SQLite's version:
+ * such an index might refuse rows, which the cluster keeps if the index is created after them. */
 static bool comes_first(const struct restore *r, const struct layout_object *o)
 {
 	return r->o->indexes_first ||

@@ -10,8 +10,9 @@
 #include "common/proto/tx_position.h"
 #include "console/data/feed/log_reader.h"
 
-/* A time before the retained log gives an entry that is gone, or for the last end possibly seq 0.
- * ERR_INVALID: the text is malformed, or a time in the future. */
+/* Converts the start of a range, or with is_last its end. A time before the retained log gives an
+ * entry that has been discarded, or with is_last possibly seq 0. ERR_INVALID: the text is
+ * malformed, or a time in the future. */
 int log_range_end(struct log_reader *r, const char *text, bool is_last,
 		  struct tx_position *ret_position, struct err *e);
 /* The time of the oldest transaction that the current node has, or now if it has none. 0: it has

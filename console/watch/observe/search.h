@@ -12,7 +12,7 @@
 
 #define SEARCH_LIMIT 500
 #define SEARCH_LIMIT_MAX 10000
-#define SEARCH_FOLD 10 /* for people, so many rows of one transaction are one line */
+#define SEARCH_FOLD 10 /* table output folds this many rows of a transaction into one line */
 
 enum search_kind { SEARCH_LOGS, SEARCH_WAL };
 extern const struct field search_log_fields[], search_wal_fields[], search_wal_tsv_fields[];
@@ -33,7 +33,7 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 
 /* Makes a row of search_wal_fields from a line of the change feed. */
 json_t *search_wal_row(const json_t *change);
-/* For a log whose beginning is gone: marks the part, unless the search did not need that. */
+/* For a log whose beginning is gone: sets "discarded" in `part`, unless the log covers "since". */
 void search_note_discarded(json_t *part, const json_t *query);
 /* Merges lists of {"name":…,"matches":[newest first],"searched":…,"oldest":…,"complete":…} or
  * {"name":…,"error":…} into a result. unit: what was counted. */

@@ -18,7 +18,7 @@ struct cluster_database {
 	bool whole_rows;
 };
 
-/* A node that has applied all that its group had acknowledged, up to that entry. */
+/* A node that has applied every write that its group had acknowledged, and the index it reached. */
 struct recent {
 	uint32_t node;
 	uint64_t index;
