@@ -146,7 +146,7 @@ int commit_step(struct batch *b, struct store_request *r, struct err *e)
 		r->results_n = 1;
 		return commit_records(b, &run, t, e);
 	}
-	/* Its reads were checked against commits that may still be lost. */
+	/* SERIALIZABLE reads were checked against commits that may still be lost. */
 	r->settled = t->level != ISOLATION_SERIALIZABLE || t->reads_n == 0;
 	int code = ns->transactions.live == t ? transact_park(ns, e) : 0;
 	if (!code)

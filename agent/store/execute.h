@@ -45,7 +45,8 @@ int execute_keep(struct batch *b, struct run *run, struct err *e);
 int execute_refuse_full(struct batch *b, struct run *run);
 /* Makes the next try log the request in parts, if that is possible and not yet the case. */
 bool execute_defer_as_large(struct batch *b, struct store_request *r);
-/* Around that try. Afterwards the payload is part 0, and the store has all parts. */
+/* Call these before and after executing a request in parts. If it has needed several, the payload
+ * is then part 0, and the store has all parts. */
 int execute_begin_parts(struct batch *b, struct err *e);
 int execute_conclude_parts(struct batch *b, struct err *e);
 /* The part of the entry that precedes this request. */

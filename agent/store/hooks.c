@@ -94,7 +94,7 @@ static int run_merge(struct run *run, const struct sql_statement *q, struct err 
 	return code;
 }
 
-/* SQLite rejects a merge that its sender may not make. */
+/* Dispatches by kind. A merge that its sender may not make goes to SQLite, which rejects it. */
 static int run_kind(struct run *run, const struct sql_statement *q, struct err *e)
 {
 	if (define_asked(run))

@@ -1,8 +1,8 @@
 /* What the functions my_id() and my_last_id() have seen in a request, for MySQL's LAST_INSERT_ID().
  *
  * SQLite may compute all rows before it inserts one. So a generated id is recognized by being
- * larger than those that were offered before the first NULL. If none is offered, all count as
- * generated.
+ * larger than the ids passed to my_id() before its first NULL. If my_id(x) is never called, all
+ * count as generated.
  *
  * Threads: each has its own, which is zeroed when a request begins. */
 #ifndef DROVER_AGENT_STORE_BASE_INSERT_IDS_H

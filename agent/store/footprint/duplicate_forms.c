@@ -111,7 +111,7 @@ static void put_report(sqlite3_str *out, const struct duplicate_target *t, bool 
 	sqlite3_str_appendall(out, ") ");
 }
 
-/* What follows DO, in place of NOTHING. */
+/* Writes what replaces the NOTHING of DO NOTHING: an UPDATE that only reports the duplicate. */
 static void put_nothing(sqlite3_str *out, const struct duplicate_target *t, bool whole_row)
 {
 	int column = (int)t->def.columns_n - 1; /* any will do */

@@ -89,8 +89,8 @@ static void read_instruction(struct footprint_scan *r, const struct instruction 
 	/* A finder's loop over the values of IN makes several lookups, of which some may miss. */
 	if (is_any(opcode, loops) && (r->cursors & cursor || !r->footprint))
 		r->program.scans = true;
-	r->program.scans |= strcmp(opcode, "RowSetTest") == 0;		   /* OR does too */
-	r->program.scans |= !r->footprint && strcmp(opcode, "Yield") == 0; /* and a list of rows */
+	r->program.scans |= strcmp(opcode, "RowSetTest") == 0;		   /* lookups for OR */
+	r->program.scans |= !r->footprint && strcmp(opcode, "Yield") == 0; /* a list of rows */
 	r->program.aggregates |= strncmp(opcode, "Agg", 3) == 0 || strcmp(opcode, "Count") == 0;
 	if (strcmp(opcode, "VOpen") != 0)
 		return;

@@ -26,9 +26,10 @@ struct chunk_copies {
 };
 void chunk_copies_read(struct slice text, struct chunk_copies *ret_copies);
 
-/* Whether the session may put this piece into a file. EINVAL: an unknown chunk that is not its own,
- * or without a copy, or other bytes than the chunk's; ENODATA: the chunk may be deleted already;
- * EHOSTDOWN: a new chunk whose copies are all on nodes that are leaving or removed (holders.h). */
+/* Whether the session may put this piece into a file. EINVAL: a new chunk is another session's or
+ * has no copy, or a known one has a different length or checksum; ENODATA: the chunk may be deleted
+ * already; EHOSTDOWN: a new chunk whose copies are all on nodes that are leaving or removed
+ * (holders.h). */
 int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_piece *p);
 /* Increments the reference count of a piece's chunk. */
 int chunk_row_name(struct fsdb_work *w, const struct fs_piece *p);

@@ -14,7 +14,7 @@ enum holder_state {
 	HOLDER_MEMBER,
 	HOLDER_LEAVING, /* its copies count, but a new chunk must have one elsewhere */
 	HOLDER_LOST,	/* a member that has been away too long: its copies do not count */
-	HOLDER_REMOVED, /* both: no new chunk may rely on it, and its copies do not count */
+	HOLDER_REMOVED, /* no new chunk may rely on it, and its copies do not count */
 };
 
 struct chunk_holders {

@@ -210,7 +210,7 @@ static void average_final(sqlite3_context *c)
 		result_double(c, real_total_of(s) / (double)s->n);
 }
 
-/* Counted, so that rows can leave a window. */
+/* Counts the rows that have each bit set, so that a row can be removed from a window again. */
 struct bits {
 	int64_t rows_n, ones_n[64];
 };

@@ -1,11 +1,15 @@
 /* GROUP_CONCAT, JSON_ARRAYAGG and JSON_OBJECTAGG, by MariaDB's rules: functions.h.
  *
- * The first argument says how: "j" for JSON_ARRAYAGG, "d" for DISTINCT, or "f" if that ignores case
- * and accents, or 'A' plus an enum weights, then for each key of ORDER BY "+" or "-", "2,3" for
- * LIMIT 2, 3, and "/100" for another group_concat_max_len. A "!" before all makes it an error to
- * exceed that. Then come the separator, the text and the keys. With any of these, all texts are
- * kept until the end, up to the connection's bound for a value; else they are joined as they come.
- */
+ * The arguments are a string of options, the separator, the text, and the keys of ORDER BY. The
+ * options, in this order:
+ *   "!"        exceeding group_concat_max_len is an error
+ *   "j"        JSON_ARRAYAGG
+ *   "d"        DISTINCT; or "f" to ignore case and accents, or the letter 'A' plus an enum weights
+ *   "+", "-"   the direction of each key of ORDER BY
+ *   "2,3"      LIMIT 2, 3
+ *   "/100"     another group_concat_max_len
+ * With DISTINCT, ORDER BY or LIMIT, all texts are kept until the end, up to the connection's bound
+ * for a value. Otherwise they are joined as they come. */
 #include "agent/store/functions/aggregate.h"
 #include "agent/store/functions/json_call.h"
 #include "agent/store/functions/warned.h"
@@ -33,7 +37,7 @@ struct aggregate_group {
 	struct buf text;
 	struct aggregate_item *items;
 	uint32_t n, joined_n;
-	enum weights tailored; /* for DISTINCT: "w" and their number come before "d" */
+	enum weights tailored; /* for DISTINCT; from the option "w<number>" before "d" */
 	char how[KEYS_MAX + 2], separator[256];
 	size_t separator_n, held_bytes;
 	uint64_t skip, most; /* LIMIT */

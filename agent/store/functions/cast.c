@@ -168,7 +168,7 @@ static void single(sqlite3_context *c, int n, sqlite3_value **values)
 		result_double(c, (double)(float)argument_double(values[0]));
 }
 
-/* my_double(1e0): no decimal */
+/* my_double(x): x as a DOUBLE, so that a literal such as 1e0 is not treated as a decimal */
 static void mark_double(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];

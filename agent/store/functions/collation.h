@@ -15,11 +15,11 @@ extern const struct function_row collated_functions[];
 int functions_register_spelling(sqlite3 *db, struct err *e);
 void functions_end_spelling(sqlite3 *db);
 /* The table ` walk`(table, column, order, way, least, most[, wanted]) has the rows of walk.h, as
- * `id` and `value`; `way` is 'up', 'down' or 'rest'. `taken` is the id, too, and counts the rows
- * for which it is read: after `wanted` of them, only rows that tie with the last one follow. If too
- * many are not taken before, the ids of all rows follow instead, without values.
- * my_span_from(order, least) and my_span_to(order, most) wrap walk_span. my_like_start(pattern[,
- * escape]) is the prefix of all matching strings. */
+ * `id` and `value`; `way` is 'up', 'down' or 'rest'. The column `taken` also returns the id, and
+ * reading it counts the row as accepted. After `wanted` accepted rows, only rows that tie with the
+ * last one follow. If too many rows are rejected before that, the walk falls back to returning the
+ * ids of all rows, without values. my_span_from(order, least) and my_span_to(order, most) wrap
+ * walk_span. my_like_start(pattern[, escape]) is the prefix of all matching strings. */
 int functions_register_walk(sqlite3 *db, struct err *e);
 
 #endif

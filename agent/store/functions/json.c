@@ -130,7 +130,7 @@ struct json_matches {
 	bool failed;
 };
 
-/* $**[0] comes to a scalar twice, since that is an array of itself. */
+/* Skips a repeated match: $**[0] finds a scalar twice, since [0] of a scalar is the scalar. */
 static bool collect(void *ctx, struct json_node *node)
 {
 	struct json_matches *f = ctx;

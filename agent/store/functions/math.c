@@ -240,7 +240,7 @@ static void in_base(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (argument_any_null(n, values))
 		return;
-	/* They cut fractions off. */
+	/* BIN() and OCT() truncate a fraction instead of rounding it. */
 	uint64_t v = sqlite3_value_type(values[0]) == SQLITE_FLOAT
 			     ? (uint64_t)trunc(argument_double(values[0]))
 			     : argument_bits(values[0]);

@@ -48,8 +48,8 @@ static void as_date(sqlite3_context *c, int n, sqlite3_value **values)
 		result_moment(c, &m);
 }
 
-/* my_as_time(x): of a string that is only a date, a time is read from the first number. Without
- * this, functions could not tell it from a DATE, which is midnight. */
+/* my_as_time(x): x, but a string that is only a date is cut to its first number, which is then read
+ * as a time. Otherwise functions would take the string for a DATE, whose time is midnight. */
 static void as_time(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *text = (const char *)sqlite3_value_text(values[0]);
@@ -119,7 +119,8 @@ static void round_moment(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
-/* my_fit(x, form, digits): for comparisons with what a column holds. Other texts stay the same. */
+/* my_fit(x, form, digits): a date or time formatted like a column's values (moment_fit), so that it
+ * can be compared with them. Anything else is returned unchanged. */
 static void fit(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *form = (const char *)sqlite3_value_text(values[1]);
@@ -171,7 +172,7 @@ static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 struct moment_unit {
 	const char *name;
 	int (*get)(const struct moment *m);
-	bool of_time; /* of a time alone, too */
+	bool of_time; /* the argument is read as a time, so it needs no date */
 	bool of_day;  /* NULL if a part of the date is zero */
 };
 
@@ -371,8 +372,9 @@ static void refuse(sqlite3_context *c, struct slice text)
 		     (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p);
 }
 
-/* my_reread(x, rules, refuses): x in a form from which the other functions read what
- * moment_read_by() does, or else NULL or an error. */
+/* my_reread(x, rules, refuses): x, unless it is a string that other functions would parse
+ * differently from moment_read_by() with `rules`. That string is parsed here and returned in
+ * standard format. If it is invalid, the result is NULL, or an error with `refuses`. */
 static void reread(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	unsigned rules = (unsigned)sqlite3_value_int(values[1]);

@@ -7,12 +7,13 @@
  *   my_queued(i)           a value of the current row, from 0
  *   my_skip([n])           the next n statements, or all, do not run for this row
  *   my_counted(n [, number, text]…)
- *                          The statement is the client's and not a trigger's, and a row that it
- *                          updates counts n times. An error like one of SQLite's messages only
- *                          undoes this statement, gives that warning and skips the row.
+ *                          Marks the statement as the client's and not a trigger's. A row that it
+ *                          updates counts n times. An error that matches `text`, a message of
+ *                          SQLite's, only undoes this statement, raises the warning `number` and
+ *                          skips the row.
  * my_counted is true; the others, except my_queued, are NULL.
  *
- * The clock is frozen from my_queue_begin to queue_end, as it does within one statement.
+ * The clock is frozen from my_queue_begin to queue_end, as it is within one statement.
  *
  * Bounds: QUEUE_BYTES_MAX; beyond it my_queue fails. Threads: each has its own queue.
  */

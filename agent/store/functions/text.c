@@ -56,7 +56,7 @@ static void concat(sqlite3_context *c, int n, sqlite3_value **values)
 	finish(c, n, values, &b);
 }
 
-/* my_fold(x): the text without case and accents, as long as it was. */
+/* my_fold(x): the text without case and accents, with the same number of characters. */
 static void fold(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -69,7 +69,7 @@ static void fold(sqlite3_context *c, int n, sqlite3_value **values)
 	result_text(c, &b);
 }
 
-/* my_encode(text, charset): its bytes there. my_decode(bytes, charset): the text. */
+/* my_encode(text, charset): the bytes in that charset. my_decode(bytes, charset): the text. */
 static void encode(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool reads = sqlite3_user_data(c) != NULL;
@@ -370,7 +370,7 @@ static void code(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_int64(c, v);
 }
 
-/* my_char(77, 256): the bytes that the numbers have */
+/* my_char(77, 256): a string of each number's bytes, big-endian and without leading zeros */
 static void chars(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct buf b;

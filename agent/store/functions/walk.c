@@ -157,7 +157,7 @@ static bool comes_before(const struct index_walk *w, const struct walk_entry *a,
 	return w->way == WALK_DOWN ? by > 0 : by < 0;
 }
 
-/* Is the first place within the lower bound, and the second one within the upper? */
+/* Whether `a` is not below the walk's lower bound, and `b` is not above its upper bound. */
 static bool is_within(const struct index_walk *w, struct letters_place a, struct letters_place b)
 {
 	struct letters_place least = {buf_slice(&w->least), LETTERS_BEFORE},

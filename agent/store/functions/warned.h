@@ -35,7 +35,7 @@ uint32_t warned_list(struct warned_mark mark, struct slice *ret_list);
 /* The first warning after the mark, not counting notes. false: there is none. */
 bool warned_since(struct warned_mark mark, struct err *ret);
 void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* The same as a note: nothing is wrong. */
+/* Like warned_add(), but with the level Note, which does not indicate a problem. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* The row counts of the last write statement. my_tally(0), (1) and (2) return these, for

@@ -30,7 +30,8 @@ struct history_map {
 
 #define HISTORY_SERIES 16
 
-/* Every change of a row after a stamp was preceded by the same request (transaction/early.h). */
+/* A series of changes of `row`: each one after the stamp `since` came from a transaction that ran
+ * the same request with the same result. `request` is a hash of both (transaction/early.h). */
 struct history_series {
 	uint64_t row, request, since; /* row 0: none */
 };

@@ -79,10 +79,10 @@ void write_set_table(struct write_set *t, enum write_set_kind kind, uint64_t tab
 /* Replaces its rows and keys with their tables, and also those that are added later. */
 void write_set_by_table(struct write_set *t);
 
-/* The request has failed. Leaves the locks on what may have caused that: the rows that it has
- * found, the parent keys that it has used, and the keys of parents that it could not remove.
- * Children share their parent's key also when they leave it, so they stay. Above
- * WRITE_SET_FAILED_MAX rows, tables are locked in place of rows. */
+/* Call it when the request has failed. Keeps only the locks on what may have caused that: the rows
+ * that it has found, the parent keys that it has used, and the keys of parents that it could not
+ * remove. Those keys also keep the children in place, because removing a reference needs a shared
+ * lock on its key. Above WRITE_SET_FAILED_MAX rows, tables are locked in place of rows. */
 void write_set_fail(struct write_set *t);
 
 /* Must triggers and foreign keys be off when the same changes are made again, row by row? That is

@@ -69,7 +69,7 @@ struct branch_write {
 enum branch_outcome branch_run(struct branch *b, struct store_request *r,
 			       const struct branch_write *write);
 
-bool branch_is_writing(const struct branch *b); /* an interactive transaction is */
+bool branch_is_writing(const struct branch *b); /* in an interactive transaction */
 bool branch_has_transactions(const struct branch *b);
 /* Ends the transactions whose time is up. */
 void branch_expire(struct branch *b);

@@ -215,7 +215,7 @@ static int too_large(const struct branch *b, struct err *e)
 		b->changes.max >> 10);
 }
 
-/* The counter of an INT column has been raised to the replica's range. */
+/* Rewords the error of an INT column whose counter overflows when raised to the replica's range. */
 static void explain_key(struct run *run)
 {
 	struct err *e = &run->r->err;

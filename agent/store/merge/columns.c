@@ -220,7 +220,7 @@ static int decide(struct resolver *m, const struct merged_row *r, struct cell *x
 	return x->writes && !r->deletes ? columns_stamp(m, r, x->name, e) : 0;
 }
 
-/* s->params becomes the row that has the overwritten values again. */
+/* Also sets s->params to the row that a retry restores: `after` with the overwritten values. */
 int columns_merge(struct resolver *m, const struct merged_row *r, struct err *e)
 {
 	struct target *s = r->s;

@@ -229,7 +229,7 @@ static int admit(struct resolver *m, const struct correction *c, struct err *e)
 
 /* --- values --- */
 
-/* `text` has MOMENT_TEXT_MAX bytes. What is no time stays, and is rejected later. */
+/* `text` has MOMENT_TEXT_MAX bytes. An invalid time is left unchanged, and rejected later. */
 static int to_utc(struct value *v, struct slice zone, char *text, struct err *e)
 {
 	struct moment local;

@@ -222,7 +222,8 @@ int stamps_add(struct run *run, struct slice events, struct err *e)
 	struct write_set *write_set = k->write_set;
 	struct buf copy;
 
-	/* Older nodes would not recognize an online change by an entry that has rows. */
+	/* Without merge format 2, an online change gets no versions: older nodes would not
+	 * recognize it if its entry had rows. */
 	if (!ns->store->merges || run->merged.len ||
 	    (run->online && !ns->store->o.merge_format_2) || ns->schema.files)
 		return 0;

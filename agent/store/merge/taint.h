@@ -1,9 +1,10 @@
 /* Finds the transactions that depend on an earlier one of their queue that has conflicted.
  *
- * One does if it changes a column of a row that the lost one changed, unless it adds to it or that
- * is a time column; or if it changes or refers to a row whose existence the lost one changed. So
- * each lost row is recorded under its primary key, once for the row and once for each updated
- * column, and under the keys that foreign keys refer to.
+ * A transaction that has conflicted is called lost. A later one depends on it if both change the
+ * same column of a row, unless the later one only adds to the value or it is a time column. It also
+ * depends on it if it changes or refers to a row whose existence the lost one changed. So each lost
+ * row is recorded under its primary key, once for the row and once for each updated column, and
+ * under the keys that foreign keys refer to.
  *
  * Threads: the store's.
  */

@@ -107,8 +107,8 @@ int target_load_links(struct targets *all, struct target *s, struct err *e);
 /* Fills `before` and `after`. ERR_UNSUPPORTED: it has done so, but the change writes a column that
  * the table lacks. The change's memory must stay valid until targets_forget_headings(). */
 int target_take(struct target *s, const struct row_change *change, struct err *e);
-/* After that. ERR_UNSUPPORTED: it needs a value that is not in its column's format. A retry takes
- * an unconverted value if the column has that format again. */
+/* Call it after target_take(). ERR_UNSUPPORTED: the change needs a value that is not in its
+ * column's format. A retry takes an unconverted value if the column has that format again. */
 int target_check_formats(const struct target *s, bool retries, struct err *e);
 /* Likewise. ERR_UNSUPPORTED: the primary key has changed, and might find another row. */
 int target_check_key(const struct target *s, const struct row_change *change, bool retries,
@@ -121,7 +121,7 @@ int target_find_row(struct connection *c, struct target *s, const struct value *
 int target_find_named(struct connection *c, struct target *s, struct value name, struct err *e);
 /* Inserts `after`. */
 int target_insert(struct connection *c, struct target *s, struct err *e);
-/* After that has failed: reads the row that holds one of its unique values, as target_find_row().
+/* After a failed insert: reads the row that holds one of its unique values, as target_find_row().
  * The caller must roll back. */
 int target_find_rival(struct connection *c, struct target *s, struct err *e);
 /* These replace `current` by `after`, or delete it. */

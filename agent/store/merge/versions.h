@@ -30,7 +30,7 @@
 
 /* In place of a queue's id, which is odd. */
 enum {
-	VERSION_BY_0_3 = 0,	/* also left for a NULL that stayed, in a column with a default */
+	VERSION_BY_0_3 = 0,	/* 0.3 also wrote one for an unchanged NULL with a default */
 	VERSION_BY_CLUSTER = 2, /* or by several writers, whose additions were combined */
 	VERSION_BY_BULK = 4,	/* it is not known whether this row was among those changed */
 };

@@ -73,7 +73,7 @@ bool store_copy_status(struct store *s, uint64_t ns, struct copy_status *ret_sta
 bool store_next_copy(struct store *s, struct copy_status *c);
 
 void store_note_damage(struct store *s, uint64_t ns, const struct damage *d);
-/* The same for an error with REASON_DAMAGED from reading that namespace. Ignores other errors. */
+/* Records a finding if *e, an error from reading that namespace, has REASON_DAMAGED. */
 void store_note_error(struct store *s, uint64_t ns, const struct err *e);
 /* The same for a report of layer.h. false: it is about none of the store's namespaces. */
 bool store_note_damaged_page(struct store *s, const struct layer_damage *d);

@@ -42,7 +42,7 @@ struct online {
 	struct copy *_Atomic offer;   /* compact.h */
 	atomic_uint_fast64_t deleted; /* space.h: rows so far */
 	atomic_bool has_gaps;
-	uint64_t deleted_seen; /* when the worker was last woken, as is free_pages */
+	uint64_t deleted_seen; /* `deleted` when it last woke the worker; likewise free_pages */
 	int64_t waste_seen;    /* free pages plus deleted rows, when the size was last read */
 	int64_t free_pages;
 };

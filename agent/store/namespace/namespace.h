@@ -195,7 +195,7 @@ int namespace_end_beside(struct namespace *ns, struct connection *c, int code, s
 
 /* Call this when the schema has changed, or a schema change was rolled back. */
 void namespace_schema_changed(struct namespace *ns);
-/* The same as schema_changed() is to schema_forget(). */
+/* The same with a cheaper reload, when only `change` (enum listing_change) has happened. */
 void namespace_schema_changed_by(struct namespace *ns, unsigned change);
 
 /* Rolls back to a savepoint and releases it. `schema_changed`: this undoes a schema change. */

@@ -99,7 +99,7 @@ uint64_t state_flushed(struct namespace *ns);
  * is lower. */
 uint64_t state_keep_log(struct namespace *ns, uint64_t index);
 void state_release_log(struct namespace *ns);
-/* Of the names of files that are to replace a namespace's. */
+/* Suffixes of the files that are to replace a namespace's file. */
 #define FILES_COPY_SUFFIX ".copy"
 #define FILES_REPAIR_SUFFIX ".repair"
 /* state_files.c: closes the namespace and replaces its file with `copy`. The old one is moved to

@@ -17,7 +17,7 @@ bool store_readable(struct store *s, uint64_t ns, uint64_t index);
 uint64_t store_defined(struct store *s, uint64_t ns);
 /* Any thread. false: the store has seen no per-user table in `ns`. */
 bool store_may_have_per_user(struct store *s, uint64_t ns);
-/* Any thread. Counts the writes of clients that their namespace did not know. */
+/* Any thread. Counts the writes by clients that their namespace had no record of (dedup.h). */
 uint64_t store_clients_added(struct store *s);
 /* Writes at most `max` ids of namespaces that have files; returns how many there are. */
 size_t store_namespaces(struct store *s, uint64_t *ret_ids, size_t max);

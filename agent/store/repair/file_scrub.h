@@ -19,7 +19,8 @@ struct file_scrub {
 /* ERR_NOT_FOUND as for page_view_open(), and ERR_CORRUPT as below. */
 int file_scrub_begin(struct file_scrub *f, struct store *s, uint64_t ns, struct err *e);
 /* Reads about max_bytes, and adds them to *bytes. Returns 1 if there is more, 0 at the end or if
- * the file has no checksums, and ERR_CORRUPT for damage. A page has been reported. */
+ * the file has no checksums, and ERR_CORRUPT for damage. A damaged page has then already been
+ * reported (layer.h). */
 int file_scrub_step(struct file_scrub *f, uint64_t max_bytes, uint64_t *bytes, struct err *e);
 void file_scrub_end(struct file_scrub *f);
 

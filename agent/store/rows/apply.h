@@ -50,8 +50,8 @@ struct applier {
 	bool cold;			/* the last entry needed pages from the disk */
 	uint64_t hlc_us;		/* of the current transaction */
 	struct record_iter iter;
-	/* The last payload had a schema statement; also one that does not concern a session's
-	 * temporary table. */
+	/* What the last payload's schema statements have changed. `defines` is set only if one of
+	 * them concerns more than a session's temporary table. */
 	unsigned schema_changed; /* enum listing_change */
 	bool defines;
 };

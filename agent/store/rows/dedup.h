@@ -6,7 +6,7 @@
  * Changes are kept in memory and written to the namespace's table drover_sessions at its next
  * flush, in the same SQLite transaction as the rows.
  *
- * So an unknown client may have written, and dedup_forgotten_until() says how long ago at least.
+ * So an unknown client may have written. dedup_forgotten_until() bounds the index of that write.
  *
  * A fence (agent/store/fence.h) must outlast a node that is frozen for long. So it is retired
  * instead of forgotten, and stays until `max` later ones have been retired.

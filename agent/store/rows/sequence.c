@@ -211,7 +211,8 @@ static void send_row(struct capture *k, const struct sequence_row *old,
 	if (!k->write_set)
 		return;
 	write_set_table(k->write_set, WRITE_SET_USES, table_hash(table));
-	/* After other writers, a transaction's records can only raise counters (applier.grows). */
+	/* Records applied after others' writes can only raise counters (applier.grows). So a step
+	 * that lowers one counts as changing everything, which keeps other writers out. */
 	if (old && (!now || now->value < old->value) && !temporary_is(slice_str(table)))
 		k->write_set->all |= k->write_set->step;
 }

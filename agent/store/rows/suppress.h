@@ -2,8 +2,8 @@
  * statements. The records have their effects already.
  *
  * SQLite has a switch for each, but using one expires every prepared statement of the connection.
- * That is only the fallback. When it has cost as much as the following does, the applier's
- * statements are compiled so that they need no switch:
+ * The switches are only the fallback. Once they have cost as many compilations as the steps below
+ * would, the applier's statements are compiled so that they need no switch:
  *
  *   - The connection loads its schema with one more condition in each trigger, which is false while
  *     records are applied. The changed text is rolled back, so only the parsed schema has it.

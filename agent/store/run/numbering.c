@@ -148,7 +148,8 @@ static int64_t behind(int64_t number, int64_t more)
 	return number < INT64_MAX - more ? number + more : INT64_MAX;
 }
 
-/* The last number that a statement has taken, if that is not the one of its last row; else 0. */
+/* The last AUTO_INCREMENT value that InnoDB would have reserved for the statement, if that differs
+ * from the id of its last row; else 0. */
 static int64_t last_taken(const struct run *run, const struct statement *st)
 {
 	const struct sql_effects *t = &run->ns->capture.tally;

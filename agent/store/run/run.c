@@ -629,7 +629,7 @@ static int run_with_effects(struct run *run, const struct sql_statement *q, stru
 	x->given_id = insert_ids()->told;
 	x->has_given_id = insert_ids()->has_told;
 	x->warnings_n = warned_list(earlier, &x->warnings);
-	/* The reader of a result without effects would unpack its last_rowid. */
+	/* Without effects, the receiver would decode last_rowid with legacy_done_unpack(). */
 	if (!sql_effects_are_empty(x) || run->inserted)
 		sql_effects_put(&run->r->results, x);
 	return 0;

@@ -298,7 +298,8 @@ static int list_tables(struct gathering *g, int64_t from, struct buf *list, stru
 	return code || buf_ok(list) ? code : err_set(e, ERR_NOMEM, "no memory for statistics");
 }
 
-/* *next: where to begin, and where to go on; 0: with the first table, or all are done. */
+/* Starts at the table with rowid *next in sqlite_schema (0: the first). Sets *next to the table at
+ * which to continue, or to 0 if all are done. */
 static int gather_all(struct gathering *g, int64_t *next, struct err *e)
 {
 	struct buf list;

@@ -133,7 +133,7 @@ static void keys_of_item(struct slice item, struct slice items, suspend_key_foun
 }
 
 struct index {
-	struct token unique; /* its kind is TOKEN_END if the index is not */
+	struct token unique; /* its kind is TOKEN_END if the index is not UNIQUE */
 	struct slice terms, where;
 };
 

@@ -81,7 +81,7 @@ bool connection_is_late(struct connection *c)
 		c->busy_cpu_from_us = 0;
 		return false;
 	}
-	if (c->busy_cpu_from_us == 0) /* a system call, which most statements end without */
+	if (c->busy_cpu_from_us == 0) /* a system call, delayed so that most statements avoid it */
 		c->busy_cpu_from_us = cpu_us();
 	uint64_t took_us = now_us - c->busy_from_us;
 	c->busy_too_long = took_us >= max_us &&
@@ -204,7 +204,7 @@ int connection_open(struct connection *c, const struct connection_options *o, st
 	connection_start_sqlite();
 	uint64_t replacements = replacing_hold();
 	int code = open_held(c, o, e ? e : &local);
-	/* Opens the WAL. An error will come again, with its context. */
+	/* Opens the WAL. An error is ignored: a later statement reports it with its context. */
 	if (!code && (o->readonly || o->existing))
 		connection_exec(c, "PRAGMA schema_version", NULL);
 	replacing_release();

@@ -20,7 +20,8 @@
  *       The expression returns the next step, NULL for the one that follows, or 0 to return.
  *   'write', 'write numbered', 'write parents'
  *       run the trigger's next N statements. The expression is their SESSION_NOTES_DIRECT, or NULL.
- *       The second kind sets LAST_INSERT_ID(); in the third, a foreign key fails for its children.
+ *       The second kind sets LAST_INSERT_ID(); in the third, a foreign key failure is reported
+ *       as MySQL's "Cannot delete or update a parent row".
  * AFTER is the step at which a CONTINUE handler resumes. interpreter_functions.c has the functions
  * that steps use. Triggers store all this, so it can only be extended.
  *

@@ -21,7 +21,7 @@ struct cache_page {
 	struct cache_page *chain;	  /* the next with this hash, or the next spare one */
 	struct cache_page *newer, *older; /* among the unpinned; NULL: it is pinned */
 	uint32_t key;
-	uint32_t fetched; /* the cache's count of fetches at that time */
+	uint32_t fetched; /* the cache's count of fetches when this page was last fetched */
 	bool in_block;	  /* else it has an allocation of its own */
 };
 

@@ -25,7 +25,7 @@ struct claim {
 	bool locking;	   /* its reads lock rows (SQL_LOCK, or SQL_LOCK_NESTED in a write) */
 	bool protects;	   /* it locks what it reads, and the absence of other rows */
 	bool missed;	   /* uncommitted rows might match one of its finders */
-	bool guarded;	   /* it is offloaded, and has guards for all of them */
+	bool guarded;	   /* it is offloaded, and has guards for all of its finders */
 	bool finds_causes; /* it locks the rows that make it fail or skip a row */
 	struct duplicates duplicates;
 	uint64_t targets_n; /* the rows that lock_targets() found; UINT64_MAX: not known */

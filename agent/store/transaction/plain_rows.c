@@ -133,7 +133,7 @@ static int reached(void *ctx, uint64_t records, struct err *e)
 	return 0;
 }
 
-/* Its indexes follow it. */
+/* Writes the table's CREATE statement, followed by those of its indexes. */
 static int put_definition(struct rows_writer *w, const char *table, struct err *e)
 {
 	struct connection *c = &w->ns->connection;

@@ -22,7 +22,7 @@ struct id_range {
 	int64_t limit;	 /* of the column's type */
 	int64_t ahead;	 /* the size of the last range; 0: there was none */
 	int64_t used;	 /* the largest number handed out; 0: the range has ended */
-	int64_t ceiling; /* the newest */
+	int64_t ceiling; /* the newest ceiling, which may not be committed yet */
 	int64_t safe;	 /* a committed ceiling */
 	uint64_t stamp;	 /* of the entry with `ceiling` (lock/history.h); 0: it is not logged */
 	int64_t counter; /* for ranges_after_define() */

@@ -38,7 +38,7 @@ struct transaction {
 	struct namespace *ns; /* NULL: it has ended */
 	struct transaction *next;
 	struct frozen *view;	 /* its snapshot; NULL: none, or put off (view.h) */
-	struct offload *offload; /* its last write runs there; or NULL */
+	struct offload *offload; /* its last write, while that is offloaded; or NULL */
 	bool awaits_checkpoint;	 /* namespace_view_begins() has refused its snapshot */
 	uint64_t begun;		 /* version when it began: a snapshot must not be older */
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */

@@ -71,7 +71,7 @@ static inline bool store_is_step(const struct sql_request *q)
 struct store_transactions {
 	uint32_t open;	    /* begun and not ended */
 	uint32_t snapshots; /* of isolated transactions (frozen.h) */
-	uint32_t parked;    /* … and have written, but their writes are not in SQLite */
+	uint32_t parked;    /* open ones that have written, but their writes are not in SQLite */
 };
 
 #endif
