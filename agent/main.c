@@ -276,7 +276,7 @@ static int serve(struct agent_conf *conf, char **argv)
 	struct http_server *http = NULL;
 	struct mysql_server *mysql = NULL;
 	struct chunks *chunks = NULL;
-	struct comparison *comparison = NULL;
+	struct digest_comparison *comparison = NULL;
 	struct scrub *scrub = NULL;
 	struct scheduler *scheduler = NULL;
 	struct settings *settings;

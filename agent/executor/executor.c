@@ -190,7 +190,7 @@ void executor_take_commits(struct executor *s, struct hist *to)
 	pthread_mutex_unlock(&s->commits_lock);
 }
 
-void executor_free_batch(struct batch *b)
+void executor_free_batch(struct pending_batch *b)
 {
 	free(b);
 }

@@ -61,9 +61,9 @@ static int apply_entry(struct executor *s, const struct wal_entry *entry, struct
 	return rc;
 }
 
-static struct batch *take_inflight(struct executor *s)
+static struct pending_batch *take_inflight(struct executor *s)
 {
-	struct batch *b = s->inflight;
+	struct pending_batch *b = s->inflight;
 
 	s->inflight = b->next;
 	if (!s->inflight)
@@ -84,7 +84,8 @@ static void settle(struct executor *s, uint64_t index, bool changed)
 	if (changed && s->group == META_GROUP && index >= s->listed_at)
 		executor_load_namespace_list(s);
 	executor_show_applied(s);
-	struct batch *b = s->inflight && s->inflight->index == index ? take_inflight(s) : NULL;
+	struct pending_batch *b =
+		s->inflight && s->inflight->index == index ? take_inflight(s) : NULL;
 	bool large = b && b->large;
 	if (b) {
 		if (b->mark || large)
@@ -156,9 +157,9 @@ static void apply_from_log(struct executor *s, uint64_t to)
 }
 
 /* The oldest batch that the store has, if its first entry has an index. */
-static const struct batch *own_batch(const struct executor *s)
+static const struct pending_batch *own_batch(const struct executor *s)
 {
-	const struct batch *own = s->inflight ? s->inflight : s->proposing;
+	const struct pending_batch *own = s->inflight ? s->inflight : s->proposing;
 
 	return own && own->first && !own->mark && !s->taken_back ? own : NULL;
 }
@@ -166,7 +167,7 @@ static const struct batch *own_batch(const struct executor *s)
 /* false: more entries must be committed first. */
 static bool apply_next(struct executor *s)
 {
-	const struct batch *own = own_batch(s);
+	const struct pending_batch *own = own_batch(s);
 
 	if (!own || own->first != s->applied + 1) {
 		apply_from_log(s, own && own->first <= s->commit ? own->first - 1 : s->commit);

@@ -13,7 +13,7 @@
 #define UNCOMMITTED_PARTS_MAX 8
 #define CLOSE_AGAIN_US 100000
 
-void executor_large_begin(struct executor *s, struct batch *b)
+void executor_large_begin(struct executor *s, struct pending_batch *b)
 {
 	MARK(write_needs_several_entries);
 	b->large = s->fence = true;
@@ -23,7 +23,7 @@ void executor_large_begin(struct executor *s, struct batch *b)
 
 /* Restarts the request's timeout, so that the time spent executing and proposing it does not count
  * as waiting for a majority. */
-static void extend_deadline(const struct executor *s, const struct batch *b)
+static void extend_deadline(const struct executor *s, const struct pending_batch *b)
 {
 	uint64_t until_ms = clock_mono_ms() + s->all->conf->request_ms;
 
@@ -31,7 +31,7 @@ static void extend_deadline(const struct executor *s, const struct batch *b)
 		b->writes.first->deadline_ms = until_ms;
 }
 
-bool executor_large_proposed(struct executor *s, struct batch *b, uint64_t *index)
+bool executor_large_proposed(struct executor *s, struct pending_batch *b, uint64_t *index)
 {
 	struct executor_large *l = &s->large;
 	bool placed = *index && (l->sent == 0 || *index == l->first + l->sent);
@@ -75,7 +75,7 @@ static void propose_part(struct executor *s)
 
 void executor_propose_empty(struct executor *s)
 {
-	struct batch *b = executor_new_batch();
+	struct pending_batch *b = executor_new_batch();
 
 	if (!b)
 		return;

@@ -34,7 +34,7 @@ uint64_t executor_look_at_late(struct executor *s)
 	if (now_ms < s->late_ms + LOOK_MS)
 		return (s->late_ms + LOOK_MS) * 1000;
 	s->late_ms = s->inflight ? now_ms : 0;
-	for (struct batch *b = s->inflight; b; b = b->next) {
+	for (struct pending_batch *b = s->inflight; b; b = b->next) {
 		answer_late(&b->writes, now_ms, ERR_UNKNOWN_OUTCOME,
 			    "no majority acknowledged the write in time; it is in the log and may "
 			    "still be committed");

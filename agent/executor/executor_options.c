@@ -191,7 +191,7 @@ static void propose_mark(struct executor *s, uint64_t version)
 
 	o->proposed = version;
 	o->again_us = clock_mono_us() + AGAIN_US;
-	struct batch *b = executor_new_batch();
+	struct pending_batch *b = executor_new_batch();
 	if (b)
 		executor_propose_mark(s, b, RECORD_MARK_OPTIONS | version);
 }

@@ -10,7 +10,8 @@
 
 #include <assert.h>
 
-void executor_on_proposed(struct executor *s, struct batch *b, uint64_t index, uint64_t term)
+void executor_on_proposed(struct executor *s, struct pending_batch *b, uint64_t index,
+			  uint64_t term)
 {
 	bool is_void = s->proposing_void;
 
@@ -69,7 +70,7 @@ static void answer_mark(struct job *job, uint64_t index)
 	buf_done(&b);
 }
 
-static void count_commits(struct executor *s, const struct batch *b)
+static void count_commits(struct executor *s, const struct pending_batch *b)
 {
 	uint64_t now_us = clock_mono_us();
 
@@ -79,7 +80,7 @@ static void count_commits(struct executor *s, const struct batch *b)
 	pthread_mutex_unlock(&s->commits_lock);
 }
 
-void executor_answer_batch(struct executor *s, struct batch *b)
+void executor_answer_batch(struct executor *s, struct pending_batch *b)
 {
 	INVARIANT(b->index > 0 && b->index <= s->commit && b->index <= s->applied);
 	if (!b->mark)
@@ -123,7 +124,7 @@ void executor_lose_leadership(struct executor *s)
 		executor_take_back(s);
 	while (s->inflight) {
 		MARK(leadership_lost_with_a_batch_under_way);
-		struct batch *b = s->inflight;
+		struct pending_batch *b = s->inflight;
 		s->inflight = b->next;
 		for (struct job *job; (job = job_list_take(&b->writes));)
 			job_fail(

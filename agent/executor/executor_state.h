@@ -56,8 +56,8 @@ struct executor_install {
 };
 
 /* An entry that was proposed, or is about to be. */
-struct batch {
-	struct batch *next;
+struct pending_batch {
+	struct pending_batch *next;
 	uint64_t index; /* 0: not proposed yet */
 	uint64_t first; /* index of its first entry; equal to `index` unless it has several */
 	uint64_t term;
@@ -136,14 +136,14 @@ struct executor {
 	/* How many more writes the next entry waits for, until its first write has waited long
 	 * enough. Only the last of them wakes the executor. 0: every write does. */
 	atomic_uint lacks;
-	struct batch *proposing; /* executed, its index is not known yet */
-	bool proposing_void;	 /* it was rolled back since */
+	struct pending_batch *proposing; /* executed, its index is not known yet */
+	bool proposing_void;		 /* it was rolled back since */
 	/* Since the last proposal, a step was answered early (transaction/early.h), and no later
 	 * answer had to wait for a batch. */
 	bool answers_early;
-	atomic_bool awaits_index; /* something waits until `proposing` has its index */
-	struct batch *inflight;	  /* proposed, sorted by index */
-	struct batch **inflight_last;
+	atomic_bool awaits_index;	/* something waits until `proposing` has its index */
+	struct pending_batch *inflight; /* proposed, sorted by index */
+	struct pending_batch **inflight_last;
 	unsigned inflight_n;
 	bool taken_back; /* the store has none of inflight: they are applied from the log */
 	uint64_t stalled_until_ms; /* no disk space or memory: try again then; 0: all is well */
@@ -217,9 +217,9 @@ struct executor {
 
 /* executor_write.c */
 void executor_begin_batches(struct executor *s);
-struct batch *executor_new_batch(void);			    /* NULL: no memory */
-void executor_propose(struct executor *s, struct batch *b); /* with s->payload */
-void executor_propose_mark(struct executor *s, struct batch *b, uint64_t number);
+struct pending_batch *executor_new_batch(void);			    /* NULL: no memory */
+void executor_propose(struct executor *s, struct pending_batch *b); /* with s->payload */
+void executor_propose_mark(struct executor *s, struct pending_batch *b, uint64_t number);
 /* Puts jobs at the front of the queue, in their order. */
 void executor_queue_first(struct executor *s, struct job_list *jobs);
 bool executor_may_begin(const struct executor *s); /* work is queued and nothing prevents it */
@@ -232,17 +232,19 @@ uint64_t executor_begins_us(const struct executor *s, size_t *ret_lacks);
 void executor_redirect_queue(struct executor *s);
 
 /* executor_outcome.c */
-void executor_on_proposed(struct executor *s, struct batch *b, uint64_t index, uint64_t term);
+void executor_on_proposed(struct executor *s, struct pending_batch *b, uint64_t index,
+			  uint64_t term);
 void executor_lose_leadership(struct executor *s);
-void executor_answer_batch(struct executor *s, struct batch *b);
+void executor_answer_batch(struct executor *s, struct pending_batch *b);
 /* Rolls back all speculative changes; committed entries lost with them are applied again. */
 void executor_take_back(struct executor *s);
 bool executor_idle(const struct executor *s); /* no batch is in progress */
 
 /* executor_large.c */
-void executor_large_begin(struct executor *s, struct batch *b); /* before part 0 is proposed */
+void executor_large_begin(struct executor *s,
+			  struct pending_batch *b); /* before part 0 is proposed */
 /* true: more parts follow. Otherwise *index is the batch's, or 0 if it is abandoned. */
-bool executor_large_proposed(struct executor *s, struct batch *b, uint64_t *index);
+bool executor_large_proposed(struct executor *s, struct pending_batch *b, uint64_t *index);
 void executor_propose_empty(struct executor *s);
 /* Proposes what is due. Returns when to check again, in us. */
 uint64_t executor_large_step(struct executor *s);
@@ -321,7 +323,7 @@ int executor_digest_begin(struct executor *s, uint64_t index, struct err *e);
 /* The store could not execute something. Without disk space or memory the executor rolls everything
  * back, gives up leadership, and tries again later; other errors end the process. */
 void executor_store_failed(struct executor *s, const struct err *e);
-void executor_free_batch(struct batch *b);
+void executor_free_batch(struct pending_batch *b);
 void executor_post(struct executor *s, const struct executor_mail *m); /* any thread; copies *m */
 
 #endif

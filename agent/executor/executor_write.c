@@ -86,7 +86,7 @@ static uint64_t begins_us(const struct executor *s, size_t *ret_lacks)
 	*ret_lacks = 0;
 	if (s->space_wait_us && clock_mono_us() < s->space_wait_us)
 		return s->space_wait_us;
-	for (const struct batch *b = s->inflight; b; b = b->next)
+	for (const struct pending_batch *b = s->inflight; b; b = b->next)
 		enough += b->writes.n;
 	if (enough > batch_max(s))
 		enough = batch_max(s);
@@ -124,9 +124,9 @@ static struct job *next_step(const struct executor *s)
 	return NULL;
 }
 
-struct batch *executor_new_batch(void)
+struct pending_batch *executor_new_batch(void)
 {
-	struct batch *b = calloc(1, sizeof *b);
+	struct pending_batch *b = calloc(1, sizeof *b);
 
 	if (b) {
 		job_list_init(&b->writes);
@@ -177,7 +177,7 @@ static size_t take_batch(struct executor *s, struct job_list *ret_jobs)
 	return ret_jobs->n;
 }
 
-void executor_propose(struct executor *s, struct batch *b)
+void executor_propose(struct executor *s, struct pending_batch *b)
 {
 	struct blob *data = blob_new(s->payload.data, (uint32_t)s->payload.len);
 	struct err e;
@@ -226,12 +226,12 @@ static bool needs_leader(const struct executor *s, const struct job *job)
 
 /* A job that changed nothing is answered when the newest batch it may have seen is committed, or,
  * if none is in progress, when leadership is confirmed. */
-static void settle_other(struct executor *s, struct job *job, struct batch *own)
+static void settle_other(struct executor *s, struct job *job, struct pending_batch *own)
 {
 	const struct store_request *r = &job->request;
-	struct batch *newest = r->settled ? NULL : own ? own : s->proposing;
+	struct pending_batch *newest = r->settled ? NULL : own ? own : s->proposing;
 
-	for (struct batch *b = s->inflight; !r->settled && !newest && b; b = b->next) {
+	for (struct pending_batch *b = s->inflight; !r->settled && !newest && b; b = b->next) {
 		if (!b->next)
 			newest = b;
 	}
@@ -334,9 +334,9 @@ static void recover(struct executor *s, const struct err *e)
 		executor_store_failed(s, e);
 }
 
-static struct batch *new_batch(void)
+static struct pending_batch *new_batch(void)
 {
-	struct batch *b = executor_new_batch();
+	struct pending_batch *b = executor_new_batch();
 	struct err e;
 
 	if (!b) {
@@ -349,7 +349,7 @@ static struct batch *new_batch(void)
 /* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
 static void execute(struct executor *s, struct job_list *jobs)
 {
-	struct batch *b = new_batch();
+	struct pending_batch *b = new_batch();
 	struct job *list[BATCH_MAX];
 	size_t n = 0;
 	struct err e;
@@ -445,7 +445,7 @@ static void log_ranges(struct executor *s)
 	if (!ns || (!refuse_damaged(s, &jobs) && !executor_may_serve(s, ns, SQL_STEP_NONE)))
 		return;
 	int rc = execute_requests(s, ns, 0, &e);
-	struct batch *b = rc == 0 && s->payload.len > 0 ? new_batch() : NULL;
+	struct pending_batch *b = rc == 0 && s->payload.len > 0 ? new_batch() : NULL;
 	if (rc < 0)
 		recover(s, &e);
 	job_list_init(&later);
@@ -466,7 +466,7 @@ static void log_ranges(struct executor *s)
 		executor_propose(s, b);
 }
 
-void executor_propose_mark(struct executor *s, struct batch *b, uint64_t number)
+void executor_propose_mark(struct executor *s, struct pending_batch *b, uint64_t number)
 {
 	b->mark = true;
 	buf_clear(&s->payload);
@@ -477,7 +477,7 @@ void executor_propose_mark(struct executor *s, struct batch *b, uint64_t number)
 
 static void mark(struct executor *s, struct job *job)
 {
-	struct batch *b = executor_new_batch();
+	struct pending_batch *b = executor_new_batch();
 
 	if (!b) {
 		job_fail(job, ERR_NOMEM, "no memory for a mark");

@@ -39,7 +39,7 @@ enum job_next {
 enum job_lease { JOB_LEASE_NONE, JOB_LEASE_UNCHECKED, JOB_LEASE_ENDED };
 
 struct job;
-struct command;
+struct parsed_command;
 struct service;
 struct local_request;
 
@@ -111,7 +111,7 @@ struct job {
 	/* MEMBER, JOIN: owned */
 	struct member_request *member;
 	/* SQL that is one of drover's own statements (command.h): owned */
-	struct command *command;
+	struct parsed_command *command;
 	/* The request before its per-user tables were resolved (agent/request/per_user/route.h). */
 	struct sql_request asked;
 	struct {

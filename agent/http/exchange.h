@@ -24,7 +24,7 @@ struct direct;
 struct exchange;
 struct http_daemon;
 struct http_direct;
-struct http_sql;
+struct sql_exchange;
 struct http_stream;
 struct http_feed;
 
@@ -86,7 +86,7 @@ struct exchange {
 	uint64_t seq;	    /* 0: none to report */
 	struct buf answer;
 	struct MHD_Response *response; /* used instead of `answer` */
-	struct http_sql *sql;	       /* owned by sql.c */
+	struct sql_exchange *sql;      /* owned by sql.c */
 	struct http_stream *stream;    /* owned by stream.c */
 	/* feed.c: the read that finds the end of the log. */
 	struct local_request end_read;
@@ -113,8 +113,8 @@ struct http_server {
 	atomic_uint_fast64_t held, under_way, connections_n;
 	pthread_mutex_t lock; /* guards the lists */
 	struct http_conn *connections;
-	struct http_conn *handed; /* on their way to libmicrohttpd */
-	struct http_sql *unused;  /* kept by sql.c */
+	struct http_conn *handed;    /* on their way to libmicrohttpd */
+	struct sql_exchange *unused; /* kept by sql.c */
 	struct http_feed *feeds;
 	struct http_lingering lingering[HTTP_LINGERING_MAX];
 	unsigned lingering_n;

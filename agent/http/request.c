@@ -140,7 +140,7 @@ static void look_at(struct slice text, struct http_statement *s)
 {
 	static const char *const changing[] = {"INSERT", "UPDATE", "DELETE", "REPLACE", NULL};
 	static const char *const defining[] = {"CREATE", "ALTER", "DROP", NULL};
-	struct command command;
+	struct parsed_command command;
 	size_t at = 0;
 	struct token verb = token_next(text, &at);
 

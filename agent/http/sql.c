@@ -22,8 +22,8 @@
 /* Used by one request after another, never by two at once. So it can have its own client id and
  * sequence, which identify writes that are resent inside the cluster, and reuse its small buffers.
  */
-struct http_sql {
-	struct http_sql *next; /* of http_server.unused */
+struct sql_exchange {
+	struct sql_exchange *next; /* of http_server.unused */
 	uint64_t client, sequence;
 	struct buf encoded, answer, results;
 	struct http_request request;
@@ -43,10 +43,10 @@ struct http_sql {
 	int status; /* of the transport; its error text is then in `answer` */
 };
 
-static struct http_sql *take_sql(struct http_server *s)
+static struct sql_exchange *take_sql(struct http_server *s)
 {
 	pthread_mutex_lock(&s->lock);
-	struct http_sql *q = s->unused;
+	struct sql_exchange *q = s->unused;
 	if (q)
 		s->unused = q->next;
 	pthread_mutex_unlock(&s->lock);
@@ -67,12 +67,12 @@ static struct buf emptied(struct buf b)
 	return b;
 }
 
-void http_sql_give(struct http_server *s, struct http_sql *q)
+void http_sql_give(struct http_server *s, struct sql_exchange *q)
 {
 	if (!q)
 		return;
 	http_request_done(&q->request);
-	*q = (struct http_sql){
+	*q = (struct sql_exchange){
 		.client = q->client,
 		.sequence = q->sequence,
 		.encoded = emptied(q->encoded),
@@ -88,7 +88,7 @@ void http_sql_give(struct http_server *s, struct http_sql *q)
 /* The same key from the same user identifies the same request on every node. */
 static uint64_t client_of_key(const struct exchange *x)
 {
-	const struct http_sql *q = x->sql;
+	const struct sql_exchange *q = x->sql;
 	crypto_generichash_state state;
 	uint64_t client;
 
@@ -105,7 +105,7 @@ static uint64_t client_of_key(const struct exchange *x)
 
 /* --- steps --- */
 
-static bool only_reads(const struct http_sql *q)
+static bool only_reads(const struct sql_exchange *q)
 {
 	for (uint32_t i = q->at; i < q->at + q->n; i++)
 		if (strcasecmp(q->request.statements[i].verb, "SELECT") != 0)
@@ -179,7 +179,7 @@ static void succeed(struct exchange *x, const char *outcome)
 
 static void finish(struct exchange *x)
 {
-	struct http_sql *q = x->sql;
+	struct sql_exchange *q = x->sql;
 
 	/* A write that was executed must not be reported as an error that invites a retry. */
 	if (q->results.len > SMALL_BYTES && !exchange_hold(x, q->results.len)) {
@@ -199,7 +199,7 @@ static unsigned user_shards(const struct exchange *x)
  * index `since`, so the request is certainly not executed only if since <= min_index. */
 static void tell_abandoned(struct exchange *x, uint64_t since)
 {
-	struct http_sql *q = x->sql;
+	struct sql_exchange *q = x->sql;
 
 	if (q->shard) {
 		q->forgotten |= since > 0; /* min_index is no position in a shard's log */
@@ -236,7 +236,7 @@ static void count_statement(const struct exchange *x, int status, struct slice b
 static void on_answer(void *ctx, int status, struct slice body)
 {
 	struct exchange *x = ctx;
-	struct http_sql *q = x->sql;
+	struct sql_exchange *q = x->sql;
 
 	count_statement(x, status, body);
 	q->status = status;
@@ -247,7 +247,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 
 static void ask(struct exchange *x)
 {
-	struct http_sql *q = x->sql;
+	struct sql_exchange *q = x->sql;
 	struct sql_request head = {
 		.namespace = slice_str(q->request.namespace),
 		.level = q->level,
@@ -301,7 +301,7 @@ static void ask(struct exchange *x)
 
 static void answered(struct exchange *x)
 {
-	struct http_sql *q = x->sql;
+	struct sql_exchange *q = x->sql;
 	struct sql_answer a;
 	uint64_t since;
 	char message[LEGACY_ERROR_BYTES_MAX], text[sizeof message + 64];
@@ -355,7 +355,7 @@ static void take_limit(struct exchange *x)
 
 static bool take_headers(struct exchange *x)
 {
-	struct http_sql *q = x->sql;
+	struct sql_exchange *q = x->sql;
 	const char *read = exchange_header(x, "X-Drover-Read");
 	const char *seq = exchange_header(x, "X-Drover-Seq");
 	char *end;
@@ -394,7 +394,7 @@ static bool wants_stream(const struct exchange *x)
 
 void http_sql(struct exchange *x)
 {
-	struct http_sql *q = x->sql = take_sql(x->server);
+	struct sql_exchange *q = x->sql = take_sql(x->server);
 	const char *code;
 	struct err e;
 

@@ -6,6 +6,6 @@
 
 void http_sql(struct exchange *x);
 void http_outcome(struct exchange *x);
-void http_sql_give(struct http_server *s, struct http_sql *q); /* accepts NULL */
+void http_sql_give(struct http_server *s, struct sql_exchange *q); /* accepts NULL */
 
 #endif

@@ -22,7 +22,7 @@
 #define COMPUTE_MS (12 * HOUR_MS) /* limit for the digests of one group */
 #define REST_FACTOR 20		  /* early repetitions take at most 5% of the time */
 
-struct comparison {
+struct digest_comparison {
 	struct service *svc;
 	pthread_t thread;
 	sem_t wake;
@@ -31,7 +31,7 @@ struct comparison {
 
 /* One comparison of all groups. */
 struct comparison_round {
-	struct comparison *c;
+	struct digest_comparison *c;
 	struct client *client;
 	uint64_t term;
 	/* How long to wait for a member that is unreachable or lags. */
@@ -48,7 +48,7 @@ static uint64_t least(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-static void sleep_ms(struct comparison *c, uint64_t ms)
+static void sleep_ms(struct digest_comparison *c, uint64_t ms)
 {
 	uint64_t until_ms = clock_mono_ms() + ms;
 	struct timespec until = {(time_t)(until_ms / 1000), (long)(until_ms % 1000) * 1000000};
@@ -58,7 +58,7 @@ static void sleep_ms(struct comparison *c, uint64_t ms)
 }
 
 /* 0: this node does not lead group 0, or is stopping. */
-static uint64_t leading_term(const struct comparison *c)
+static uint64_t leading_term(const struct digest_comparison *c)
 {
 	struct core_view v;
 
@@ -254,7 +254,7 @@ static bool is_due(struct service *svc)
 	return (now_ms > at_ms ? now_ms - at_ms : at_ms - now_ms) >= wait_ms;
 }
 
-static void compare(struct comparison *c, uint64_t term)
+static void compare(struct digest_comparison *c, uint64_t term)
 {
 	uint64_t begun_ms = clock_mono_ms(), every_ms = comparison_result_every_ms(c->svc);
 	struct comparison_round *r = calloc(1, sizeof *r);
@@ -279,7 +279,7 @@ static void compare(struct comparison *c, uint64_t term)
 
 static void *run(void *arg)
 {
-	struct comparison *c = arg;
+	struct digest_comparison *c = arg;
 
 	thread_priority_lower();
 	for (; !c->stop; sleep_ms(c, IDLE_MS)) {
@@ -290,9 +290,9 @@ static void *run(void *arg)
 	return NULL;
 }
 
-int comparison_start(struct comparison **ret_comparison, struct service *svc, struct err *e)
+int comparison_start(struct digest_comparison **ret_comparison, struct service *svc, struct err *e)
 {
-	struct comparison *c = calloc(1, sizeof *c);
+	struct digest_comparison *c = calloc(1, sizeof *c);
 
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for the comparison of data");
@@ -308,7 +308,7 @@ int comparison_start(struct comparison **ret_comparison, struct service *svc, st
 	return 0;
 }
 
-void comparison_stop(struct comparison *c)
+void comparison_stop(struct digest_comparison *c)
 {
 	c->stop = true;
 	sem_post(&c->wake);

@@ -16,11 +16,11 @@
 
 #include "common/err.h"
 
-struct comparison;
+struct digest_comparison;
 struct service;
 
-int comparison_start(struct comparison **ret_comparison, struct service *svc, struct err *e);
+int comparison_start(struct digest_comparison **ret_comparison, struct service *svc, struct err *e);
 /* Abandons a running comparison, and frees c. Waits for at most one request. */
-void comparison_stop(struct comparison *c);
+void comparison_stop(struct digest_comparison *c);
 
 #endif

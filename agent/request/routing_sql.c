@@ -177,7 +177,7 @@ static void route_undo(struct job *job)
 static void route_text(struct job *job, const struct sql_statement *s)
 {
 	bool step = job->sql.step != SQL_STEP_NONE;
-	struct command c = {.verb = COMMAND_NONE};
+	struct parsed_command c = {.verb = COMMAND_NONE};
 	struct err e;
 
 	if (command_parse(s->text, &c, &e) < 0)

@@ -14,7 +14,7 @@
 struct command_parser {
 	struct slice sql;
 	size_t at;
-	struct command *c;
+	struct parsed_command *c;
 	struct err *e;
 };
 
@@ -140,7 +140,7 @@ static int take_privilege(struct command_parser *r)
 	static const char others[] =
 		",GRANT OPTION,SUPER,PROCESS,RELOAD,FILE,SHUTDOWN,PROXY,CREATE USER,SHOW DATABASES,"
 		"REPLICATION SLAVE,REPLICATION CLIENT,CREATE TABLESPACE,DELETE HISTORY,";
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 	char name[64] = "", listed[sizeof name + 2];
 	size_t n = 0;
 
@@ -277,7 +277,7 @@ static bool take_current_user(struct command_parser *r)
 /* ALTER USER USER() …; the account stays empty. */
 static int own_user_clauses(struct command_parser *r)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 	int rc = user_clauses(r);
 
 	c->sets_password = true;
@@ -289,7 +289,7 @@ static int own_user_clauses(struct command_parser *r)
 
 static int parse_user(struct command_parser *r, enum command_verb verb)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 
 	c->verb = verb;
 	if (take(r, "if")) {
@@ -323,7 +323,7 @@ static void unescape(char *name)
 
 static int take_table(struct command_parser *r)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 	char table[PRIVILEGES_TABLE_MAX];
 
 	if (strcmp(c->namespace, "*") == 0 || !token_name(next(r), false, table, sizeof table) ||
@@ -345,7 +345,7 @@ static int take_table(struct command_parser *r)
 
 static int take_place(struct command_parser *r)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 
 	if (!take(r, "on"))
 		return expected(r, "ON and a namespace");
@@ -368,7 +368,7 @@ static int take_place(struct command_parser *r)
 
 static int parse_grant(struct command_parser *r, enum command_verb verb)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 	bool grants = verb == COMMAND_GRANT;
 	int rc = 0;
 
@@ -495,7 +495,7 @@ static int take_node(struct command_parser *r)
 
 static int parse_set_node(struct command_parser *r)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 	int rc = take(r, "node") ? take_node(r) : expected(r, "NODE");
 
 	if (rc)
@@ -514,7 +514,7 @@ static int parse_set_node(struct command_parser *r)
 
 static int parse_pin(struct command_parser *r, bool pins)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 	int rc = 0;
 
 	c->verb = COMMAND_CLUSTER_PIN;
@@ -528,7 +528,7 @@ static int parse_pin(struct command_parser *r, bool pins)
 
 static int parse_cluster(struct command_parser *r)
 {
-	struct command *c = r->c;
+	struct parsed_command *c = r->c;
 
 	if (take(r, "lock"))
 		return parse_lock(r);
@@ -621,15 +621,15 @@ static bool reads_system(struct slice sql)
 		token_occurs(sql, ", system ."));
 }
 
-int command_parse(struct slice sql, struct command *ret_command, struct err *e)
+int command_parse(struct slice sql, struct parsed_command *ret_command, struct err *e)
 {
 	static const char *const writes[] = {"INSERT", "UPDATE", "DELETE", NULL};
 	struct command_parser r = {.sql = sql, .c = ret_command, .e = e};
 	struct token first = token_peek(sql, 0);
 	bool queries = token_is_word(first, "SELECT") || token_is_word(first, "WITH");
 
-	*r.c = (struct command){.verb = queries && reads_system(sql) ? COMMAND_SYSTEM
-								     : COMMAND_NONE};
+	*r.c = (struct parsed_command){.verb = queries && reads_system(sql) ? COMMAND_SYSTEM
+									    : COMMAND_NONE};
 	if (queries || token_is_any(first, writes))
 		return 0;
 	if (take(&r, "show grants"))

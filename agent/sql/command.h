@@ -86,7 +86,7 @@ enum command_event {
 	EVENTS_SWITCH
 };
 
-struct command {
+struct parsed_command {
 	enum command_verb verb;
 	bool if_clause;
 	char user[ACCOUNT_MAX]; /* SHOW GRANTS, SET PASSWORD: empty for the own account */
@@ -124,6 +124,6 @@ struct command {
 
 /* Cheap for other SQL. ERR_INVALID: the statement is drover's own, but malformed. ERR_UNSUPPORTED:
  * it asks for something that cannot be enforced. */
-int command_parse(struct slice sql, struct command *ret_command, struct err *e);
+int command_parse(struct slice sql, struct parsed_command *ret_command, struct err *e);
 
 #endif

@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-static void row(struct table *t, const char *path)
+static void row(struct output_table *t, const char *path)
 {
 	char pem[CERT_CHAIN_MAX], when[32], state[80];
 	struct cert_info info;
@@ -126,7 +126,7 @@ static int cert_list(struct cli *cli)
 		fprintf(stderr, "drover cert: this cluster has no certificates: its connections "
 				"are not encrypted (drover-security(7))\n");
 	} else {
-		struct table *t = table_new(columns, sizeof columns / sizeof columns[0]);
+		struct output_table *t = table_new(columns, sizeof columns / sizeof columns[0]);
 		for (size_t i = 0; i < n && t; i++)
 			row(t, paths[i]);
 		if (t)

@@ -15,19 +15,19 @@ struct part {
 	size_t n;
 };
 
-struct parser {
+struct address_parser {
 	const struct address_form *form; /* NULL while options are read */
 	struct err *e;
 };
 
 /* No message repeats more of the address than its scheme and names of options: a password with a
  * character that should have been encoded can look like any other part. */
-static int refuse(const struct parser *p, const char *what)
+static int refuse(const struct address_parser *p, const char *what)
 {
 	return err_set(p->e, ERR_INVALID, "%s; an address looks like %s", what, p->form->example);
 }
 
-static int refuse_part(const struct parser *p, const char *part, const char *what)
+static int refuse_part(const struct address_parser *p, const char *part, const char *what)
 {
 	if (!p->form)
 		return err_set(p->e, ERR_INVALID, "the address's %s %s", part, what);
@@ -35,7 +35,7 @@ static int refuse_part(const struct parser *p, const char *part, const char *wha
 		       what, p->form->example);
 }
 
-static int decode(const struct parser *p, struct part from, char *ret, size_t size,
+static int decode(const struct address_parser *p, struct part from, char *ret, size_t size,
 		  const char *name)
 {
 	size_t n = 0;
@@ -88,7 +88,7 @@ static const char *scheme_end(const char *text)
 	return strncmp(end, "://", 3) == 0 ? end : NULL;
 }
 
-static int parse_scheme(const struct parser *p, const char **text, struct address *a)
+static int parse_scheme(const struct address_parser *p, const char **text, struct address *a)
 {
 	const char *start = skip_jdbc(*text), *end = scheme_end(start);
 
@@ -118,7 +118,7 @@ static const char *user_end(const char *text)
 	return memrchr(text, '@', (size_t)(end - text));
 }
 
-static int parse_user(const struct parser *p, struct part text, struct address *a)
+static int parse_user(const struct address_parser *p, struct part text, struct address *a)
 {
 	struct part user = text;
 	int rc = 0;
@@ -128,7 +128,7 @@ static int parse_user(const struct parser *p, struct part text, struct address *
 	return rc ? rc : decode(p, user, a->user, sizeof a->user, "user");
 }
 
-static int split(const struct parser *p, const char *text, struct address *a)
+static int split(const struct address_parser *p, const char *text, struct address *a)
 {
 	if (!text || !text[strspn(text, " \t\n")])
 		return refuse(p, "the address is empty");
@@ -152,7 +152,7 @@ int address_split(struct address *ret_address, const char *text, const struct ad
 		  struct err *e)
 {
 	struct address a = {0};
-	int rc = split(&(struct parser){form, e}, text, &a);
+	int rc = split(&(struct address_parser){form, e}, text, &a);
 
 	if (rc == 0)
 		*ret_address = a;
@@ -164,10 +164,11 @@ int address_split(struct address *ret_address, const char *text, const struct ad
 
 int address_no_host(const struct address_form *form, struct err *e)
 {
-	return refuse(&(struct parser){form, e}, "the address has no host, or an empty one");
+	return refuse(&(struct address_parser){form, e},
+		      "the address has no host, or an empty one");
 }
 
-static int parse_port(const struct parser *p, struct part text, struct address_host *h)
+static int parse_port(const struct address_parser *p, struct part text, struct address_host *h)
 {
 	unsigned port = 0;
 
@@ -186,7 +187,7 @@ static int parse_port(const struct parser *p, struct part text, struct address_h
 }
 
 /* Rejects characters that are invalid in a host name: some libraries would interpret them. */
-static int check_host(const struct parser *p, const char *host)
+static int check_host(const struct address_parser *p, const char *host)
 {
 	if (!host[0])
 		return address_no_host(p->form, p->e);
@@ -201,7 +202,7 @@ static int check_host(const struct parser *p, const char *host)
 	return 0;
 }
 
-static int parse_ipv6(const struct parser *p, struct part text, struct address_host *h)
+static int parse_ipv6(const struct address_parser *p, struct part text, struct address_host *h)
 {
 	struct part host;
 	struct in6_addr v6;
@@ -220,7 +221,7 @@ static int parse_ipv6(const struct parser *p, struct part text, struct address_h
 	return parse_port(p, (struct part){text.p + 1, text.n - 1}, h);
 }
 
-static int parse_host(const struct parser *p, struct part text, struct address *a)
+static int parse_host(const struct address_parser *p, struct part text, struct address *a)
 {
 	struct part host = text;
 
@@ -240,7 +241,7 @@ static int parse_host(const struct parser *p, struct part text, struct address *
 	return rc == 0 && has_port ? parse_port(p, text, h) : rc;
 }
 
-static int parse_location(const struct parser *p, struct address *a)
+static int parse_location(const struct address_parser *p, struct address *a)
 {
 	struct part hosts = {a->location, strcspn(a->location, "/?")}, host;
 	const char *path = hosts.p + hosts.n + (hosts.p[hosts.n] == '/'),
@@ -262,7 +263,7 @@ static int parse_location(const struct parser *p, struct address *a)
 int address_parse(struct address *ret_address, const char *text, const struct address_form *form,
 		  struct err *e)
 {
-	const struct parser p = {form, e};
+	const struct address_parser p = {form, e};
 	struct address a = {0};
 	int rc = split(&p, text, &a);
 
@@ -278,7 +279,7 @@ int address_each_option(const struct address *a,
 			int (*each)(void *ctx, const char *name, const char *value, struct err *e),
 			void *ctx, struct err *e)
 {
-	const struct parser p = {NULL, e};
+	const struct address_parser p = {NULL, e};
 	char name[128], value[ADDRESS_VALUE_MAX];
 	int rc = 0;
 

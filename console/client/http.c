@@ -119,7 +119,7 @@ void http_close(struct http *h)
 	free(h);
 }
 
-static void *make_headers(const struct http_request *r)
+static void *make_headers(const struct http_client_request *r)
 {
 	/* Without the wait for "100 Continue" that libcurl begins large requests with. */
 	void *list = curl.slist_append(NULL, "Expect:");
@@ -155,7 +155,7 @@ static void renew_handle(struct http *h)
 	h->easy = fresh;
 }
 
-int http_ask(struct http *h, const struct http_request *r, struct buf *ret_body,
+int http_ask(struct http *h, const struct http_client_request *r, struct buf *ret_body,
 	     unsigned *ret_status, uint64_t *ret_sent, struct err *e)
 {
 	struct buf url;

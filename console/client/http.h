@@ -33,7 +33,7 @@ int http_open_address(struct http **ret_http, struct address *ret_address,
 		      struct err *e);
 void http_close(struct http *h);
 
-struct http_request {
+struct http_client_request {
 	const char *path;  /* "/db/neo4j/tx/commit"; spaces and such are encoded already */
 	struct slice body; /* JSON, for a POST; p NULL: a GET */
 	const char *headers[HTTP_HEADERS_MAX]; /* more of them, "Name: value"; ends with NULL */
@@ -44,7 +44,7 @@ struct http_request {
  *
  * ERR_UNREACHABLE: no connection, so nothing was sent. ERR_UNKNOWN_OUTCOME: it was sent, at least
  * in part, and no whole answer came in time. ERR_LIMIT: the answer does not fit into ret_body. */
-int http_ask(struct http *h, const struct http_request *r, struct buf *ret_body,
+int http_ask(struct http *h, const struct http_client_request *r, struct buf *ret_body,
 	     unsigned *ret_status, uint64_t *ret_sent, struct err *e);
 
 #endif

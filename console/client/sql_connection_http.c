@@ -180,7 +180,7 @@ static int post(struct sql_connection *c, const struct client_request *r, struct
 		[SQL_STALE] = "X-Drover-Read: stale",
 		[SQL_LINEARIZABLE] = "X-Drover-Read: linearizable",
 	};
-	struct http_request request = {.path = SQL_PATH, .body = buf_slice(&c->request)};
+	struct http_client_request request = {.path = SQL_PATH, .body = buf_slice(&c->request)};
 	const char **header = request.headers;
 	bool has_level = c->o.sends_level && r->mode == SQL_READ;
 	char seq[48];
@@ -237,7 +237,7 @@ static int run_http(struct sql_connection *c, const struct client_request *r,
  * unknown outcome. */
 static int identify(struct sql_connection *c, struct err *e)
 {
-	const struct http_request request = {.path = "/v1/api/healthcheck"};
+	const struct http_client_request request = {.path = "/v1/api/healthcheck"};
 
 	if (http_ask(c->http.curl, &request, &c->response, &c->http.status, NULL, e))
 		return e->code = ERR_UNREACHABLE;

@@ -93,7 +93,7 @@ static void print_items(const struct cli *cli, const json_t *items, bool value_o
 		{"notes", "NOTES", ALIGN_LEFT},
 	};
 	const size_t n = sizeof columns / sizeof columns[0];
-	struct table *t = table_new(columns, n);
+	struct output_table *t = table_new(columns, n);
 	struct buf notes;
 
 	buf_init(&notes, EXCEPTIONS_N * CONF_NODES_MAX * 2 * LINK_NAME_MAX);

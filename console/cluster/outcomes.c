@@ -53,7 +53,7 @@ static void print_tsv(const struct outcomes *o)
 		{"id", "", ALIGN_LEFT},	 {"name", "", ALIGN_LEFT}, {"result", "", ALIGN_LEFT},
 		{"pid", "", ALIGN_LEFT}, {"ms", "", ALIGN_LEFT},   {"text", "", ALIGN_LEFT},
 	};
-	struct table *t = table_new(columns, 6);
+	struct output_table *t = table_new(columns, 6);
 
 	for (uint32_t i = 0; t && i < o->n; i++) {
 		const struct outcome *at = &o->items[i];

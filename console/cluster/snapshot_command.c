@@ -11,7 +11,7 @@
 
 struct snapshot_run {
 	struct cli *cli;
-	struct table *table;
+	struct output_table *table;
 	json_t *list;
 	struct progress progress;
 };

@@ -87,7 +87,7 @@ void status_proxies_print(const struct cluster_view *view, FILE *f, bool color, 
 		{"clients", "CLIENTS", ALIGN_RIGHT}, {"listen", "ADDRESS", ALIGN_LEFT},
 	};
 	json_t *list = status_proxies_json(view);
-	struct table *t =
+	struct output_table *t =
 		json_array_size(list) ? table_new(columns, sizeof columns / sizeof *columns) : NULL;
 
 	for (size_t i = 0; t && i < json_array_size(list); i++) {

@@ -50,7 +50,7 @@ static void sum_up(const json_t *r, int group, struct following *ret_sum)
 	*ret_sum = s;
 }
 
-static void sync_cell(struct table *t, const json_t *r, const struct following *s)
+static void sync_cell(struct output_table *t, const json_t *r, const struct following *s)
 {
 	const char *state = json_field_text(r, "state");
 	enum tint tint = strcmp(state, "synced") == 0	      ? TINT_GOOD
@@ -71,7 +71,7 @@ static const char *source_name(const struct cluster_view *view, const json_t *r)
 	return cluster_node_name(view, json_field_int(r, "source_id"));
 }
 
-static void add_row(struct table *t, const struct cluster_view *view,
+static void add_row(struct output_table *t, const struct cluster_view *view,
 		    const struct cluster_node *node, int group)
 {
 	const json_t *r = replication(node);
@@ -94,7 +94,7 @@ static void add_row(struct table *t, const struct cluster_view *view,
 void status_replicas_print(const struct cluster_view *view, bool groups, FILE *f, bool color,
 			   const char *eol)
 {
-	struct table *t = table_new(columns, COLUMNS - !groups);
+	struct output_table *t = table_new(columns, COLUMNS - !groups);
 
 	for (uint32_t i = 0; t && i < view->n; i++) {
 		const struct cluster_node *node = &view->nodes[i];
@@ -113,7 +113,7 @@ void status_replicas_print(const struct cluster_view *view, bool groups, FILE *f
 	table_free(t);
 }
 
-void status_replica_cells(struct table *t, const struct cluster_view *view,
+void status_replica_cells(struct output_table *t, const struct cluster_view *view,
 			  const struct cluster_node *node, int group)
 {
 	const json_t *r = replication(node);

@@ -14,7 +14,7 @@ void status_replicas_print(const struct cluster_view *view, bool groups, FILE *f
 			   const char *eol);
 /* Adds a node's REPLICA_CELLS, for one data group or for all together. They are empty if the node
  * is not a replica. */
-void status_replica_cells(struct table *t, const struct cluster_view *view,
+void status_replica_cells(struct output_table *t, const struct cluster_view *view,
 			  const struct cluster_node *node, int group);
 
 #define REPLICA_ALL_GROUPS (-1)

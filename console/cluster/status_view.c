@@ -77,7 +77,7 @@ static enum tint state_tint(enum node_state state)
 }
 
 /* The state as a circle. Full: up; half: running, but not answering; empty: not running. */
-static void state_cell(struct table *t, enum output form, enum node_state state)
+static void state_cell(struct output_table *t, enum output form, enum node_state state)
 {
 	static const char *const glyphs[2][4] = {
 		{"*", "o", "-", "-"},
@@ -91,7 +91,7 @@ static void state_cell(struct table *t, enum output form, enum node_state state)
 }
 
 /* Unknown values are "-" for people and empty in TSV. */
-static void unknown_cells(struct table *t, enum output form, size_t n)
+static void unknown_cells(struct output_table *t, enum output form, size_t n)
 {
 	while (n--)
 		table_cell(t, TINT_DIM, "%s", form == OUTPUT_TSV ? "" : "-");
@@ -134,7 +134,7 @@ static enum tint role_tint(const char *role)
 	return strcmp(role, "candidate") == 0 ? TINT_WARN : TINT_PLAIN;
 }
 
-static void role_cell(struct table *t, enum output form, const struct summary *s)
+static void role_cell(struct output_table *t, enum output form, const struct summary *s)
 {
 	if (s->groups > 1 && s->leads && form != OUTPUT_TSV)
 		table_cell(t, TINT_HEAD, "leader %u/%u", s->leads, s->groups);
@@ -144,7 +144,7 @@ static void role_cell(struct table *t, enum output form, const struct summary *s
 		table_cell(t, role_tint(s->role), "%s", s->role);
 }
 
-static void up_cells(struct table *t, enum output form, const struct cluster_node *node,
+static void up_cells(struct output_table *t, enum output form, const struct cluster_node *node,
 		     unsigned shards)
 {
 	double uptime = json_field_real(node->status, "uptime_s");
@@ -204,7 +204,7 @@ static bool has_trouble(const struct cluster_view *view)
 }
 
 /* more: at most as many columns as address_columns. */
-static struct table *table_with(const struct column *more, size_t n)
+static struct output_table *table_with(const struct column *more, size_t n)
 {
 	/* It must outlive the table. */
 	static struct column columns[NODE_COLUMNS + COUNT(address_columns)];
@@ -214,7 +214,7 @@ static struct table *table_with(const struct column *more, size_t n)
 	return table_new(columns, NODE_COLUMNS + n);
 }
 
-static void node_row(struct table *t, enum output form, const struct cluster_view *view,
+static void node_row(struct output_table *t, enum output form, const struct cluster_view *view,
 		     const struct cluster_node *node, bool wide)
 {
 	state_cell(t, form, node->state);
@@ -239,7 +239,7 @@ static void node_row(struct table *t, enum output form, const struct cluster_vie
 	status_replica_cells(t, view, node, REPLICA_ALL_GROUPS);
 }
 
-static void group_row(struct table *t, enum output form, const struct cluster_view *view,
+static void group_row(struct output_table *t, enum output form, const struct cluster_view *view,
 		      const struct cluster_node *node, const json_t *at)
 {
 	static const char *const numbers[] = {"term",	       "first_index", "last_index",
@@ -268,7 +268,7 @@ static void group_row(struct table *t, enum output form, const struct cluster_vi
 		status_replica_cells(t, view, node, (int)json_field_int(at, "group"));
 }
 
-static void group_rows(struct table *t, enum output form, const struct cluster_view *view,
+static void group_rows(struct output_table *t, enum output form, const struct cluster_view *view,
 		       const struct cluster_node *node)
 {
 	const json_t *groups = json_object_get(node->status, "groups");
@@ -406,7 +406,7 @@ static void print_verdict(const struct cluster_view *view, FILE *f, bool color, 
 void status_print(const struct cli *cli, const struct cluster_view *view, bool groups, FILE *f,
 		  const char *eol)
 {
-	struct table *t;
+	struct output_table *t;
 
 	if (cli->output == OUTPUT_JSON) {
 		json_t *root = cluster_json(view), *proxies = status_proxies_json(view);

@@ -74,7 +74,7 @@ static void print_rows(FILE *f, const struct field *fields, size_t n, const json
 		columns[k] =
 			(struct column){fields[k].key, fields[k].title,
 					fields[k].kind >= FIELD_COUNT ? ALIGN_RIGHT : ALIGN_LEFT};
-	struct table *t = columns ? table_new(columns, n) : NULL;
+	struct output_table *t = columns ? table_new(columns, n) : NULL;
 	buf_init(&cell, CELL_BYTES_MAX);
 	for (size_t i = 0; t && i < json_array_size(rows) * n; i++) {
 		struct field field = fields[i % n];

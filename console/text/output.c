@@ -60,16 +60,16 @@ struct table_cell {
 	enum tint tint;
 };
 
-struct table {
+struct output_table {
 	const struct column *columns;
 	size_t columns_n;
 	struct buf text;
 	struct buf cells; /* struct table_cell */
 };
 
-struct table *table_new(const struct column *columns, size_t n)
+struct output_table *table_new(const struct column *columns, size_t n)
 {
-	struct table *t = malloc(sizeof *t);
+	struct output_table *t = malloc(sizeof *t);
 
 	assert(n > 0);
 	if (!t)
@@ -81,7 +81,7 @@ struct table *table_new(const struct column *columns, size_t n)
 	return t;
 }
 
-void table_free(struct table *t)
+void table_free(struct output_table *t)
 {
 	if (!t)
 		return;
@@ -90,7 +90,7 @@ void table_free(struct table *t)
 	free(t);
 }
 
-void table_cell(struct table *t, enum tint tint, const char *fmt, ...)
+void table_cell(struct output_table *t, enum tint tint, const char *fmt, ...)
 {
 	struct table_cell cell = {.at = t->text.len, .tint = tint};
 	va_list ap;
@@ -103,12 +103,12 @@ void table_cell(struct table *t, enum tint tint, const char *fmt, ...)
 		buf_append(&t->cells, &cell, sizeof cell);
 }
 
-size_t table_rows(const struct table *t)
+size_t table_rows(const struct output_table *t)
 {
 	return t->cells.len / sizeof(struct table_cell) / t->columns_n;
 }
 
-static struct table_cell cell_at(const struct table *t, size_t row, size_t column)
+static struct table_cell cell_at(const struct output_table *t, size_t row, size_t column)
 {
 	struct table_cell cell;
 
@@ -175,7 +175,7 @@ static void put_tsv(FILE *f, const char *text)
 	}
 }
 
-static void print_tsv(const struct table *t, FILE *f)
+static void print_tsv(const struct output_table *t, FILE *f)
 {
 	for (size_t i = 0; i < t->columns_n; i++)
 		fprintf(f, "%s%c", t->columns[i].key, i + 1 < t->columns_n ? '\t' : '\n');
@@ -204,7 +204,7 @@ static void print_padded(FILE *f, const char *text, size_t width, enum align ali
 		fputs("  ", f);
 }
 
-static void print_aligned(const struct table *t, FILE *f, bool color, const char *eol)
+static void print_aligned(const struct output_table *t, FILE *f, bool color, const char *eol)
 {
 	size_t *widths = calloc(t->columns_n, sizeof *widths);
 	size_t rows = table_rows(t);
@@ -236,7 +236,8 @@ static void print_aligned(const struct table *t, FILE *f, bool color, const char
 	free(widths);
 }
 
-void table_print(const struct table *t, FILE *f, enum output form, bool color, const char *eol)
+void table_print(const struct output_table *t, FILE *f, enum output form, bool color,
+		 const char *eol)
 {
 	if (form == OUTPUT_TSV)
 		print_tsv(t, f);

@@ -34,15 +34,16 @@ struct column {
 	enum align align;
 };
 
-struct table;
-struct table *table_new(const struct column *columns, size_t n);
-void table_free(struct table *t);
-void table_cell(struct table *t, enum tint tint, const char *fmt, ...)
+struct output_table;
+struct output_table *table_new(const struct column *columns, size_t n);
+void table_free(struct output_table *t);
+void table_cell(struct output_table *t, enum tint tint, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Number of complete rows. */
-size_t table_rows(const struct table *t);
+size_t table_rows(const struct output_table *t);
 /* form: TABLE or TSV. Lines end with `eol` ("\n", or with an erase-line sequence in front). */
-void table_print(const struct table *t, FILE *f, enum output form, bool color, const char *eol);
+void table_print(const struct output_table *t, FILE *f, enum output form, bool color,
+		 const char *eol);
 
 /* Prints one line; takes ownership of the reference. */
 void output_json(FILE *f, json_t *take_json);

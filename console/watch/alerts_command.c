@@ -211,7 +211,7 @@ static void print_senders(const struct cli *cli, const struct senders *s, bool t
 	static const struct column columns[] = {{"node", "NODE", ALIGN_LEFT},
 						{"delivery", "DELIVERY", ALIGN_LEFT}};
 	const char *fine = test ? "delivered" : "no failure";
-	struct table *t = table_new(columns, 2);
+	struct output_table *t = table_new(columns, 2);
 
 	for (const struct cluster_call *c = s->calls; t && c < s->calls + s->n; c++) {
 		const char *error = error_of(c, test);

@@ -97,7 +97,7 @@ static int run(struct bench *b)
 		.no_goal = true,
 		.method = "each value into a buffer, as for a CSV file",
 	};
-	struct schema *s;
+	struct data_schema *s;
 	struct buf text;
 	int rc = schema_parse(&s, slice_str(example), "example", &b->err);
 

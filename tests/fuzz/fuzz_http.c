@@ -15,7 +15,7 @@ static bool is_namespace(void *ctx, struct slice name)
 static void look(struct slice sql)
 {
 	char namespace[SQL_NAMESPACE_MAX] = "";
-	struct command c;
+	struct parsed_command c;
 	struct buf out;
 
 	buf_init(&out, 3 * sql.n + 64);

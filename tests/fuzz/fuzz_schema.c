@@ -54,7 +54,7 @@ static void check_rows(struct rows *r)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct schema *s;
+	struct data_schema *s;
 	struct err e = {0};
 	int rc = schema_parse(&s, slice_of(data, size), "f", &e);
 

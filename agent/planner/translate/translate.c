@@ -366,7 +366,7 @@ static bool take_command(struct translation *t)
 {
 	const uint8_t *from = t->tok.text.p, *to = from;
 	struct translation at = *t;
-	struct command c;
+	struct parsed_command c;
 
 	if (!lexeme_in(&t->tok,
 		       "CREATE ALTER DROP GRANT REVOKE CLUSTER SET SHOW SELECT WITH RETRY DISCARD"))

@@ -44,14 +44,14 @@ static bool is_admin(const struct job *job)
 	return job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE;
 }
 
-static bool rotates(const struct command *c)
+static bool rotates(const struct parsed_command *c)
 {
 	return c->retains_password || c->discards_password;
 }
 
 static bool may(const struct job *job)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 
 	switch (c->verb) {
 	case COMMAND_SYSTEM:
@@ -73,14 +73,14 @@ static bool may(const struct job *job)
 
 /* --- users --- */
 
-static bool is_grant(const struct command *c)
+static bool is_grant(const struct parsed_command *c)
 {
 	return c->verb == COMMAND_GRANT || c->verb == COMMAND_REVOKE;
 }
 
 static int write_change(struct job *job, const struct login_secret *secret, struct err *e)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	struct value v[] = {value_text(slice_str(c->user)),
 			    value_text(slice_str(roles_name(c->role)))};
 
@@ -102,7 +102,7 @@ static int write_change(struct job *job, const struct login_secret *secret, stru
 	return 0;
 }
 
-static int no_user(const struct command *c, struct err *e)
+static int no_user(const struct parsed_command *c, struct err *e)
 {
 	struct slice name = account_name(c->user);
 
@@ -125,7 +125,7 @@ static bool is_namespace_name(const char *name)
 /* 0: go on; 1: there is nothing to do. */
 static int check_user(struct job *job, struct err *e)
 {
-	struct command *c = job->command;
+	struct parsed_command *c = job->command;
 	struct namespace_list_row row;
 	enum link_role role = 0;
 	struct conf_user keyed;
@@ -181,7 +181,7 @@ static int check_user(struct job *job, struct err *e)
  * for. Returns as check_user() does. */
 static int check_feature(struct job *job, const struct login_secret *secret, struct err *e)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 
 	if (rotates(c) || secret->n > LOGIN_SECRET_BYTES)
 		return service_await_feature(job, FEATURE_SECOND_PASSWORD, "second passwords", e);
@@ -211,7 +211,7 @@ static void reply_done(struct job *job)
 
 static void work_user(struct job *job)
 {
-	struct command *c = job->command;
+	struct parsed_command *c = job->command;
 	struct login_secret secret = {.n = LOGIN_SECRET_BYTES};
 	struct core_view v;
 	struct err e;
@@ -245,7 +245,7 @@ static void work_user(struct job *job)
 static bool retry_change(struct job *job)
 {
 	struct store_request *r = &job->request;
-	struct command *c = job->command;
+	struct parsed_command *c = job->command;
 
 	if (r->status != ERR_SQL || r->err.detail.reason != REASON_PRECONDITION ||
 	    (c->verb != COMMAND_CREATE_USER && c->verb != COMMAND_ALTER_USER && !is_grant(c)))
@@ -307,7 +307,7 @@ static void begin_show_grants(struct job *job)
 
 static void transfer(struct job *job)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	struct namespace_list_row row;
 	struct member_row member = {0};
 	char *end;
@@ -362,7 +362,7 @@ void command_reply_json(struct job *job, struct slice json)
 static json_t *activity_of(struct job *job, bool statements)
 {
 	if (job->own.len == 0) {
-		const struct command *c = job->command;
+		const struct parsed_command *c = job->command;
 		struct session_target target = {.connection = c->session,
 						.only_query = c->only_query};
 		if (!is_admin(job))
@@ -495,7 +495,7 @@ static void end_session(struct job *job)
 		job_fail(job, ERR_NOT_FOUND, "this node has no session %llu (system.sessions)", id);
 }
 
-static int take_password(struct command *c, const struct sql_statement *s, struct err *e)
+static int take_password(struct parsed_command *c, const struct sql_statement *s, struct err *e)
 {
 	struct rd params = s->params;
 	struct value v = s->params_n == 1 ? value_get(&params) : value_null();
@@ -556,7 +556,7 @@ static void flush(struct job *job)
  * ALTER USER. false: the job has failed. */
 static bool restate_set_password(struct job *job)
 {
-	struct command *c = job->command;
+	struct parsed_command *c = job->command;
 	struct value password = value_text(slice_str(c->password));
 	struct buf *body = &job->restated;
 	char sql[ACCOUNT_MAX + 72];
@@ -578,7 +578,7 @@ static bool restate_set_password(struct job *job)
 	return false;
 }
 
-void command_begin(struct job *take_job, struct command *c, const struct sql_statement *s)
+void command_begin(struct job *take_job, struct parsed_command *c, const struct sql_statement *s)
 {
 	struct job *job = take_job;
 	struct err e;

@@ -14,7 +14,7 @@
 #include "agent/sql/command.h"
 
 /* Wipes *c, which may have a password. */
-void command_begin(struct job *take_job, struct command *c, const struct sql_statement *s);
+void command_begin(struct job *take_job, struct parsed_command *c, const struct sql_statement *s);
 void command_work(struct job *take_job, system_read *read, void *reader);
 /* Call it when the command's write has ended. true: it was computed from outdated privileges
  * (grants.h), and the job was taken to try again. Otherwise errors are reworded for the command. */

@@ -26,7 +26,7 @@ struct held_privileges {
 	bool has_password, has_key;
 };
 
-static bool is_global(const struct command *c)
+static bool is_global(const struct parsed_command *c)
 {
 	return strcmp(c->place, USERS_EVERYWHERE) == 0;
 }
@@ -52,7 +52,7 @@ static uint32_t set_of_role(enum link_role role)
 	return set;
 }
 
-static uint32_t changed_set(const struct command *c, uint32_t set)
+static uint32_t changed_set(const struct parsed_command *c, uint32_t set)
 {
 	uint32_t role = set_of_role(c->role);
 
@@ -65,7 +65,7 @@ static uint32_t changed_set(const struct command *c, uint32_t set)
 }
 
 /* For all namespaces, as much as possible is kept in the account's role. */
-static struct held_privileges changed(const struct command *c, struct held_privileges h)
+static struct held_privileges changed(const struct parsed_command *c, struct held_privileges h)
 {
 	if (!is_global(c)) {
 		h.set = changed_set(c, h.set);
@@ -87,7 +87,7 @@ static struct held_privileges changed(const struct command *c, struct held_privi
 }
 
 /* The role that an older leader would store for the statement; false: it would be incorrect. */
-static bool rounded(const struct command *c, uint32_t before, enum link_role *ret_role)
+static bool rounded(const struct parsed_command *c, uint32_t before, enum link_role *ret_role)
 {
 	bool reads = !(before & PRIVILEGES_WRITING);
 
@@ -100,7 +100,7 @@ static bool rounded(const struct command *c, uint32_t before, enum link_role *re
 
 int grants_as_roles(const struct job *job)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	enum link_role role;
 	struct held_privileges h;
 
@@ -121,7 +121,7 @@ int grants_as_roles(const struct job *job)
 static int check(const struct job *job, const struct held_privileges *old,
 		 const struct held_privileges *next, struct err *e)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	bool revokes = c->verb == COMMAND_REVOKE && c->has_privileges;
 
 	if (revokes && privileges_table_of(c->place)[0] && old->set == next->set)
@@ -150,7 +150,7 @@ static int check(const struct job *job, const struct held_privileges *old,
 	return 0;
 }
 
-static void add(struct job *job, const char *sql, const struct command *c,
+static void add(struct job *job, const char *sql, const struct parsed_command *c,
 		const struct held_privileges *h)
 {
 	char stored[PRIVILEGES_STORED_MAX];
@@ -166,7 +166,7 @@ static void add(struct job *job, const char *sql, const struct command *c,
 
 int grants_write(struct job *job, struct err *e)
 {
-	struct command c = *job->command;
+	struct parsed_command c = *job->command;
 	struct held_privileges old;
 
 	find(job->service->users, c.user, c.place, &old);

@@ -24,7 +24,7 @@ static void put_transfer(const struct job *job, struct buf *text)
 		buf_printf(text, " to %s", row.name);
 }
 
-static void put_grant(const struct command *c, struct buf *text)
+static void put_grant(const struct parsed_command *c, struct buf *text)
 {
 	bool grants = c->verb == COMMAND_GRANT;
 
@@ -37,7 +37,7 @@ static void put_grant(const struct command *c, struct buf *text)
 		   grants ? "to" : "from", c->user);
 }
 
-static void put_user_change(const struct command *c, struct buf *text)
+static void put_user_change(const struct parsed_command *c, struct buf *text)
 {
 	if (c->verb == COMMAND_CREATE_USER)
 		buf_printf(text, "created user '%s' with role %s", c->user, roles_name(c->role));
@@ -84,7 +84,7 @@ static bool first_file_operation_succeeded(struct sql_result *result)
 
 static void put_sql(const struct job *job, struct slice body, struct buf *text)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	struct sql_answer answer;
 	struct sql_result result;
 

@@ -26,7 +26,7 @@
 
 int passwords_write(struct job *job, const struct login_secret *given, struct err *e)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	struct login_change change = {
 		.given = c->has_password ? given : NULL,
 		.password = slice_str(c->password_is_hash ? "" : c->password),

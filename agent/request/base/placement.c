@@ -17,7 +17,7 @@
 
 static int find_node(const struct job *job, uint32_t *ret_id, struct err *e)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	struct member_list *members = job->service->members;
 	struct member_row row;
 	char *end;
@@ -50,7 +50,7 @@ static void put_row(struct job *job, const char *kind, uint32_t number, struct v
 
 static int write_change(struct job *job, uint32_t id, struct err *e)
 {
-	const struct command *c = job->command;
+	const struct parsed_command *c = job->command;
 	uint32_t groups_n = job->service->groups_n;
 	uint32_t pins = c->verb == COMMAND_CLUSTER_SET ? 0 : c->all_groups ? groups_n : 1;
 
@@ -90,7 +90,7 @@ void placement_work(struct job *take_job)
 		service_write_meta(job, SQL_BRIEF);
 }
 
-void placement_describe(const struct command *c, struct buf *text)
+void placement_describe(const struct parsed_command *c, struct buf *text)
 {
 	char group[32] = "all groups";
 

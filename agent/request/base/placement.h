@@ -17,7 +17,7 @@
 /* Executes CLUSTER SET NODE, PIN or UNPIN. */
 void placement_work(struct job *take_job);
 /* The text of its event. */
-void placement_describe(const struct command *c, struct buf *text);
+void placement_describe(const struct parsed_command *c, struct buf *text);
 
 /* Adds "priority" and "zone" (or null) to a member's object, and returns it. */
 json_t *placement_add_member(struct service *svc, uint32_t id, json_t *member);

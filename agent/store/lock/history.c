@@ -24,12 +24,12 @@ static void forget(struct history_map *m, uint64_t floor)
 	*m = (struct history_map){.floor = floor};
 }
 
-void history_setup(struct history *h, size_t names_max)
+void history_setup(struct row_history *h, size_t names_max)
 {
-	*h = (struct history){.names_max = names_max, .oldest = UINT64_MAX};
+	*h = (struct row_history){.names_max = names_max, .oldest = UINT64_MAX};
 }
 
-void history_add_everything(struct history *h)
+void history_add_everything(struct row_history *h)
 {
 	forget(&h->rows, h->newest);
 	forget(&h->tables, h->newest);
@@ -37,7 +37,7 @@ void history_add_everything(struct history *h)
 	h->inexact = h->newest;
 }
 
-void history_restart(struct history *h, uint64_t index)
+void history_restart(struct row_history *h, uint64_t index)
 {
 	h->newest = h->committed = index;
 	history_add_everything(h);
@@ -69,7 +69,7 @@ static bool resize(struct history_generation *g, size_t slots_n)
 	return true;
 }
 
-static bool make_room(const struct history *h, struct history_map *m)
+static bool make_room(const struct row_history *h, struct history_map *m)
 {
 	size_t used = m->young.used;
 
@@ -85,7 +85,7 @@ static bool make_room(const struct history *h, struct history_map *m)
 	return resize(&m->young, used < NAMES_KEPT ? SLOTS_MIN : 2 * NAMES_KEPT);
 }
 
-static void add(const struct history *h, struct history_map *m, uint64_t name)
+static void add(const struct row_history *h, struct history_map *m, uint64_t name)
 {
 	/* A stamp of 0 marks a free slot, and a lower one would hide a change. */
 	INVARIANT(h->newest > 0 && h->newest >= m->young.newest);
@@ -99,14 +99,14 @@ static void add(const struct history *h, struct history_map *m, uint64_t name)
 	*slot = (struct history_slot){name, h->newest};
 }
 
-void history_add_row(struct history *h, uint64_t name)
+void history_add_row(struct row_history *h, uint64_t name)
 {
 	if (h->series[name % HISTORY_SERIES].row == name)
 		h->series[name % HISTORY_SERIES].row = 0;
 	add(h, &h->rows, name);
 }
 
-struct history_series history_series_of(const struct history *h, uint64_t row, uint64_t request)
+struct history_series history_series_of(const struct row_history *h, uint64_t row, uint64_t request)
 {
 	struct history_series known = h->series[row % HISTORY_SERIES];
 
@@ -115,18 +115,18 @@ struct history_series history_series_of(const struct history *h, uint64_t row, u
 		       : (struct history_series){row, request, h->newest};
 }
 
-void history_continue(struct history *h, struct history_series series)
+void history_continue(struct row_history *h, struct history_series series)
 {
 	if (series.row)
 		h->series[series.row % HISTORY_SERIES] = series;
 }
 
-void history_add_table(struct history *h, uint64_t name)
+void history_add_table(struct row_history *h, uint64_t name)
 {
 	add(h, &h->tables, name);
 }
 
-void history_add(struct history *h, const struct write_set *t)
+void history_add(struct row_history *h, const struct write_set *t)
 {
 	uint64_t table = 0;
 
@@ -170,17 +170,18 @@ static enum history_verdict look_up(const struct history_map *m, uint64_t name, 
 	return m->floor > since ? HISTORY_UNKNOWN : HISTORY_UNCHANGED;
 }
 
-bool history_table_changed(const struct history *h, uint64_t name, uint64_t since)
+bool history_table_changed(const struct row_history *h, uint64_t name, uint64_t since)
 {
 	return look_up(&h->tables, name, since) != HISTORY_UNCHANGED;
 }
 
-enum history_verdict history_of_definition(const struct history *h, uint64_t table, uint64_t since)
+enum history_verdict history_of_definition(const struct row_history *h, uint64_t table,
+					   uint64_t since)
 {
 	return look_up(&h->tables, definition_of(table), since);
 }
 
-enum history_verdict history_of_row(const struct history *h, uint64_t table, uint64_t name,
+enum history_verdict history_of_row(const struct row_history *h, uint64_t table, uint64_t name,
 				    uint64_t since)
 {
 	if (!history_table_changed(h, table, since))
@@ -192,20 +193,22 @@ enum history_verdict history_of_row(const struct history *h, uint64_t table, uin
 	return verdict;
 }
 
-static bool row_was_used(const struct history *h, const struct write_set_item *row, uint64_t since)
+static bool row_was_used(const struct row_history *h, const struct write_set_item *row,
+			 uint64_t since)
 {
 	return history_of_row(h, row->table, row->name, since) != HISTORY_UNCHANGED ||
 	       look_up(&h->rows, history_released(row->name), since) != HISTORY_UNCHANGED;
 }
 
-bool history_overwrites(const struct history *h, const struct write_set_item *row, uint64_t since)
+bool history_overwrites(const struct row_history *h, const struct write_set_item *row,
+			uint64_t since)
 {
 	if (row->kind == WRITE_SET_WRITES_TABLE)
 		return history_table_changed(h, row->table, since);
 	return row->kind <= WRITE_SET_SAME_ROW && row_was_used(h, row, since);
 }
 
-bool history_affects(const struct history *h, const struct write_set *t, uint64_t since)
+bool history_affects(const struct row_history *h, const struct write_set *t, uint64_t since)
 {
 	bool affects = t->all || h->inexact > since;
 

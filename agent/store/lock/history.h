@@ -36,7 +36,7 @@ struct history_series {
 	uint64_t row, request, since; /* row 0: none */
 };
 
-struct history {
+struct row_history {
 	struct history_map rows, tables;
 	struct history_series series[HISTORY_SERIES];
 	size_t names_max;
@@ -46,20 +46,21 @@ struct history {
 	uint64_t oldest;    /* set by the owner: no open transaction asks about earlier changes */
 };
 
-void history_setup(struct history *h, size_t names_max);
+void history_setup(struct row_history *h, size_t names_max);
 /* Frees all memory. The namespace's newest entry is `index`, and it is committed. */
-void history_restart(struct history *h, uint64_t index);
+void history_restart(struct row_history *h, uint64_t index);
 
 /* These record changes with the stamp h->newest. */
-void history_add(struct history *h, const struct write_set *t);
-void history_add_row(struct history *h, uint64_t name); /* or a key value */
-void history_add_table(struct history *h, uint64_t name);
-void history_add_everything(struct history *h);
+void history_add(struct row_history *h, const struct write_set *t);
+void history_add_row(struct row_history *h, uint64_t name); /* or a key value */
+void history_add_table(struct row_history *h, uint64_t name);
+void history_add_everything(struct row_history *h);
 
 /* Returns the row's series if it has this request, or else a new one. */
-struct history_series history_series_of(const struct history *h, uint64_t row, uint64_t request);
+struct history_series history_series_of(const struct row_history *h, uint64_t row,
+					uint64_t request);
 /* A change of the row ends its series. Call this afterwards to continue it. */
-void history_continue(struct history *h, struct history_series series);
+void history_continue(struct row_history *h, struct history_series series);
 
 /* The name under which the release of a row that was only locked is recorded. */
 static inline uint64_t history_released(uint64_t row)
@@ -67,14 +68,16 @@ static inline uint64_t history_released(uint64_t row)
 	return row + 1;
 }
 
-enum history_verdict history_of_row(const struct history *h, uint64_t table, uint64_t name,
+enum history_verdict history_of_row(const struct row_history *h, uint64_t table, uint64_t name,
 				    uint64_t since);
 /* Whether a table, or write_set_keys_of() one, may have changed after `since`. */
-bool history_table_changed(const struct history *h, uint64_t name, uint64_t since);
-enum history_verdict history_of_definition(const struct history *h, uint64_t table, uint64_t since);
+bool history_table_changed(const struct row_history *h, uint64_t name, uint64_t since);
+enum history_verdict history_of_definition(const struct row_history *h, uint64_t table,
+					   uint64_t since);
 /* Whether the item overwrites a row that may have been changed or locked after `since`. */
-bool history_overwrites(const struct history *h, const struct write_set_item *row, uint64_t since);
+bool history_overwrites(const struct row_history *h, const struct write_set_item *row,
+			uint64_t since);
 /* Whether the request might have had another result without the changes after `since`. */
-bool history_affects(const struct history *h, const struct write_set *t, uint64_t since);
+bool history_affects(const struct row_history *h, const struct write_set *t, uint64_t since);
 
 #endif

@@ -216,7 +216,7 @@ void locks_undo(struct lock_owner *me, uint64_t records)
 
 /* The next holder of a lock must see its predecessor's commit, even if the locked object itself is
  * unchanged. */
-static void remember(struct history *h, const struct lock *k)
+static void remember(struct row_history *h, const struct lock *k)
 {
 	if (k->object == LOCK_TABLE) {
 		if (k->written || k->modes & (LOCK_SHARED | LOCK_EXCLUSIVE))
@@ -255,7 +255,7 @@ void locks_keep_tables(struct locks *l, struct lock_owner *me, bool shared_too)
 	}
 }
 
-void locks_release(struct locks *l, struct lock_owner *me, struct history *history)
+void locks_release(struct locks *l, struct lock_owner *me, struct row_history *history)
 {
 	while (me->locks) {
 		if (history)

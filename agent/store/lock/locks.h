@@ -100,6 +100,6 @@ void locks_undo(struct lock_owner *me, uint64_t records);
 void locks_keep_tables(struct locks *l, struct lock_owner *me, bool shared_too);
 /* Releases all locks of `me`. If it has committed, its changes are added to `history`; else pass
  * NULL. */
-void locks_release(struct locks *l, struct lock_owner *me, struct history *history);
+void locks_release(struct locks *l, struct lock_owner *me, struct row_history *history);
 
 #endif

@@ -76,7 +76,7 @@ void columns_mark_confirmed(struct target *s)
 }
 
 /* One column of the row. */
-struct cell {
+struct merged_cell {
 	const struct target_column *c;
 	struct value name; /* for versions */
 	struct value before, current, *after;
@@ -86,23 +86,23 @@ struct cell {
 	bool is_later; /* the transaction was made after that */
 };
 
-static struct cell cell_of(const struct resolver *m, const struct merged_row *r, uint32_t i)
+static struct merged_cell cell_of(const struct resolver *m, const struct merged_row *r, uint32_t i)
 {
 	struct target *s = r->s;
 	const struct version *v = &s->columns[i].version;
 	bool fits = m->retries ||
 		    column_formats_match(s->columns[i].taken_format, s->columns[i].format);
 	bool compares = s->given[i] && !s->columns[i].corrected && (r->deletes || fits);
-	struct cell x = {.c = &s->columns[i],
-			 .name = value_text(slice_str(s->columns[i].name)),
-			 .before = compares ? s->before[i] : s->current[i],
-			 .current = s->current[i],
-			 .after = &s->after[i],
-			 .writes = r->deletes || s->columns[i].corrected ||
-				   (s->given[i] && !value_eq(&s->before[i], &s->after[i])),
-			 .fits = fits,
-			 .is_dated = v->at_us && v->writer != VERSION_BY_BULK,
-			 .is_later = m->time_us >= v->time_us};
+	struct merged_cell x = {.c = &s->columns[i],
+				.name = value_text(slice_str(s->columns[i].name)),
+				.before = compares ? s->before[i] : s->current[i],
+				.current = s->current[i],
+				.after = &s->after[i],
+				.writes = r->deletes || s->columns[i].corrected ||
+					  (s->given[i] && !value_eq(&s->before[i], &s->after[i])),
+				.fits = fits,
+				.is_dated = v->at_us && v->writer != VERSION_BY_BULK,
+				.is_later = m->time_us >= v->time_us};
 	bool is_doubtful = v->writer == VERSION_BY_0_3 && x.current.type == VALUE_NULL;
 	bool by_another = v->at_us && v->writer != m->queue && !is_doubtful;
 	bool differs = !is_same(x.before, x.current) && (x.writes || !r->tainted || !v->at_us);
@@ -111,7 +111,8 @@ static struct cell cell_of(const struct resolver *m, const struct merged_row *r,
 	return x;
 }
 
-static int add(struct resolver *m, const struct merged_row *r, const struct cell *x, struct err *e)
+static int add(struct resolver *m, const struct merged_row *r, const struct merged_cell *x,
+	       struct err *e)
 {
 	const struct version sum = {.time_us = x->is_later ? m->time_us : x->c->version.time_us,
 				    .writer = x->concurrent ? VERSION_BY_CLUSTER : m->queue};
@@ -127,7 +128,7 @@ static int add(struct resolver *m, const struct merged_row *r, const struct cell
 }
 
 /* For a concurrent column. Returns OVERWRITES, 0 or ERR_CONFLICT. */
-static int apply_policy(struct resolver *m, const struct merged_row *r, const struct cell *x,
+static int apply_policy(struct resolver *m, const struct merged_row *r, const struct merged_cell *x,
 			struct err *e)
 {
 	const struct target_column *c = x->c;
@@ -165,7 +166,8 @@ static int apply_policy(struct resolver *m, const struct merged_row *r, const st
 
 /* A confirmed value is written only if it replaces an earlier one. Otherwise it may still need a
  * version, so that an earlier write loses if it is merged afterwards. */
-static int confirm(struct resolver *m, const struct merged_row *r, struct cell *x, struct err *e)
+static int confirm(struct resolver *m, const struct merged_row *r, struct merged_cell *x,
+		   struct err *e)
 {
 	if (!m->retries && x->is_dated && !x->is_later)
 		return 0;
@@ -183,8 +185,8 @@ static int confirm(struct resolver *m, const struct merged_row *r, struct cell *
 
 /* Whether a column that only looks like a time column would lose a value of another kind, such as a
  * due date. Returns 1, 0 or an error. */
-static int replaces_date(struct resolver *m, const struct merged_row *r, const struct cell *x,
-			 struct err *e)
+static int replaces_date(struct resolver *m, const struct merged_row *r,
+			 const struct merged_cell *x, struct err *e)
 {
 	if (!x->c->is_time_by_value || !x->writes || !x->concurrent ||
 	    (x->is_dated && time_columns_is_near(x->current, x->c->version.time_us)))
@@ -196,7 +198,8 @@ static int replaces_date(struct resolver *m, const struct merged_row *r, const s
 }
 
 /* Leaves the column's new value in `after`. Returns as apply_policy(). */
-static int decide(struct resolver *m, const struct merged_row *r, struct cell *x, struct err *e)
+static int decide(struct resolver *m, const struct merged_row *r, struct merged_cell *x,
+		  struct err *e)
 {
 	const struct target_column *c = x->c;
 	int code = c->confirmed && !x->writes ? confirm(m, r, x, e) : 0;
@@ -227,7 +230,7 @@ int columns_merge(struct resolver *m, const struct merged_row *r, struct err *e)
 	const char *overwritten = NULL;
 
 	for (uint32_t i = 0; i < s->columns_n; i++) {
-		struct cell x = cell_of(m, r, i);
+		struct merged_cell x = cell_of(m, r, i);
 		int code = decide(m, r, &x, e);
 		if (code < 0)
 			return code;

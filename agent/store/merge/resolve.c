@@ -16,7 +16,7 @@
 #include <stdio.h>
 
 /* A foreign key to check at the end; its parameters follow. */
-struct check {
+struct key_check {
 	struct target *target;
 	const struct target_link *link;
 	uint32_t at;
@@ -191,7 +191,7 @@ static bool changes_any(const struct target *s, const uint32_t *columns, uint32_
 	return false;
 }
 
-static void add_check(struct resolver *m, struct check check, const struct value *row,
+static void add_check(struct resolver *m, struct key_check check, const struct value *row,
 		      const uint32_t *columns, uint32_t n)
 {
 	buf_append(&m->checks, &check, sizeof check);
@@ -209,14 +209,14 @@ static void note_links(struct resolver *m, struct target *s, enum row_operation 
 		const struct target_link *l = &s->parents[i];
 		if (!moves && !changes_any(s, l->columns, l->columns_n))
 			continue;
-		add_check(m, (struct check){s, l, m->at, false}, s->after, s->keys, s->keys_n);
+		add_check(m, (struct key_check){s, l, m->at, false}, s->after, s->keys, s->keys_n);
 		if (s->keys_n == 0)
 			value_put(&m->checks, &rowid);
 	}
 	for (uint32_t i = 0; operation != ROW_INSERT && i < s->children_n; i++) {
 		const struct target_link *l = &s->children[i];
 		if (operation == ROW_DELETE || changes_any(s, l->columns, l->columns_n))
-			add_check(m, (struct check){s, l, m->at, true}, s->current, l->columns,
+			add_check(m, (struct key_check){s, l, m->at, true}, s->current, l->columns,
 				  l->columns_n);
 	}
 }
@@ -245,7 +245,7 @@ static int check_parent_is_same(struct resolver *m, const struct target *s,
 static int check_links(struct resolver *m, struct err *e)
 {
 	struct rd r = rd_of(buf_slice(&m->checks));
-	struct check check;
+	struct key_check check;
 
 	if (!buf_ok(&m->checks))
 		return err_set(e, ERR_NOMEM, "no memory to check foreign keys");

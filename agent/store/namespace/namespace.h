@@ -83,7 +83,7 @@ struct transactions {
 	 * the next change; or NULL. */
 	struct transaction *put_off;
 	struct locks locks;
-	struct history history;
+	struct row_history history;
 	uint64_t history_index;	    /* newest entry in `history`; UINT64_MAX: history is invalid */
 	struct write_set write_set; /* of the current request */
 };

@@ -8,7 +8,7 @@
 #define MODULE "drover_rows"
 #define ROWS_PER_CLOCK 64
 
-struct append {
+struct row_append {
 	const struct row_source *source;
 	uint64_t until_us, *count;
 	struct value *row;
@@ -17,14 +17,14 @@ struct append {
 	bool paused;
 };
 
-/* SQLite frees a table at some later statement, so it cannot be a part of struct append. */
+/* SQLite frees a table at some later statement, so it cannot be a part of struct row_append. */
 struct rows_table {
 	sqlite3_vtab base;
 	sqlite3_vtab_cursor cursor;
-	struct append *append;
+	struct row_append *append;
 };
 
-static struct append *append_of(sqlite3_vtab_cursor *cursor)
+static struct row_append *append_of(sqlite3_vtab_cursor *cursor)
 {
 	return ((struct rows_table *)cursor->pVtab)->append;
 }
@@ -32,7 +32,7 @@ static struct append *append_of(sqlite3_vtab_cursor *cursor)
 static int on_connect(sqlite3 *db, void *append, int argc, const char *const *argv,
 		      sqlite3_vtab **ret_table, char **ret_error)
 {
-	struct append *a = append;
+	struct row_append *a = append;
 	sqlite3_str *sql = sqlite3_str_new(NULL);
 
 	(void)argc, (void)argv, (void)ret_error;
@@ -79,7 +79,7 @@ static int on_close(sqlite3_vtab_cursor *cursor)
 static int on_filter(sqlite3_vtab_cursor *cursor, int plan, const char *plan_text, int argc,
 		     sqlite3_value **argv)
 {
-	struct append *a = append_of(cursor);
+	struct row_append *a = append_of(cursor);
 
 	(void)plan, (void)plan_text, (void)argc, (void)argv;
 	a->status = a->source->next(a->source, a->row, &a->err);
@@ -88,7 +88,7 @@ static int on_filter(sqlite3_vtab_cursor *cursor, int plan, const char *plan_tex
 
 static int on_next(sqlite3_vtab_cursor *cursor)
 {
-	struct append *a = append_of(cursor);
+	struct row_append *a = append_of(cursor);
 
 	a->paused = ++*a->count % ROWS_PER_CLOCK == 0 && clock_mono_us() >= a->until_us;
 	if (!a->paused)
@@ -98,7 +98,7 @@ static int on_next(sqlite3_vtab_cursor *cursor)
 
 static int on_eof(sqlite3_vtab_cursor *cursor)
 {
-	const struct append *a = append_of(cursor);
+	const struct row_append *a = append_of(cursor);
 
 	return a->paused || a->status != 1;
 }
@@ -135,7 +135,7 @@ static const sqlite3_module module = {
 int append_rows(struct connection *c, char *take_target, const struct row_source *source,
 		uint64_t until_us, uint64_t *count, struct err *e)
 {
-	struct append a = {.source = source, .until_us = until_us, .count = count};
+	struct row_append a = {.source = source, .until_us = until_us, .count = count};
 	int code;
 
 	a.row = calloc(source->values_n, sizeof *a.row);

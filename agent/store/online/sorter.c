@@ -10,7 +10,7 @@
 #define BUFFER_BYTES_MAX INT32_MAX
 
 /* An entry's place in a buffer. In a block, each entry follows its item. */
-struct item {
+struct sorter_item {
 	uint64_t prefix;
 	uint32_t offset, size_bytes;
 };
@@ -18,7 +18,7 @@ struct item {
 struct sorted_run {
 	int64_t next_block, end_block; /* rowids */
 	struct buf block;
-	struct item item; /* the current entry; without bytes at the end of the run */
+	struct sorter_item item; /* the current entry; without bytes at the end of the run */
 };
 
 struct sorter {
@@ -42,21 +42,22 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory to sort the entries of an index");
 }
 
-static struct slice entry_of(const struct buf *b, const struct item *i)
+static struct slice entry_of(const struct buf *b, const struct sorter_item *i)
 {
 	return slice_of(b->data + i->offset, i->size_bytes);
 }
 
 static int compare_items(const void *left, const void *right, void *sorter)
 {
-	const struct item *a = left, *b = right;
+	const struct sorter_item *a = left, *b = right;
 	const struct sorter *s = sorter;
 
 	return index_key_compare(s->key, entry_of(&s->entries, a), entry_of(&s->entries, b));
 }
 
 /* A stable radix sort. Returns the one of the two arrays that has the result. */
-static struct item *sort_by_prefix(struct item *items, struct item *spare, size_t n)
+static struct sorter_item *sort_by_prefix(struct sorter_item *items, struct sorter_item *spare,
+					  size_t n)
 {
 	uint64_t differing = 0;
 
@@ -64,7 +65,7 @@ static struct item *sort_by_prefix(struct item *items, struct item *spare, size_
 		differing |= items[i].prefix ^ items[0].prefix;
 	while (differing) {
 		int shift = __builtin_ctzll(differing);
-		struct item *sorted = spare;
+		struct sorter_item *sorted = spare;
 		size_t places[257] = {0};
 
 		for (size_t i = 0; i < n; i++)
@@ -81,10 +82,10 @@ static struct item *sort_by_prefix(struct item *items, struct item *spare, size_
 }
 
 /* NULL: no memory. */
-static struct item *sort_items(struct sorter *s, size_t n)
+static struct sorter_item *sort_items(struct sorter *s, size_t n)
 {
 	void *spare = buf_reserve(&s->items, s->items.len + 1);
-	struct item *items = spare ? sort_by_prefix((void *)s->items.data, spare, n) : NULL;
+	struct sorter_item *items = spare ? sort_by_prefix((void *)s->items.data, spare, n) : NULL;
 
 	for (size_t from = 0, end = 0; items && s->compares && from < n; from = end) {
 		while (end < n && items[end].prefix == items[from].prefix)
@@ -109,8 +110,8 @@ static int write_block(struct sorter *s, struct buf *block, struct err *e)
 
 static int write_run(struct sorter *s, struct err *e)
 {
-	size_t n = s->items.len / sizeof(struct item);
-	const struct item *items = sort_items(s, n);
+	size_t n = s->items.len / sizeof(struct sorter_item);
+	const struct sorter_item *items = sort_items(s, n);
 	int code = 0;
 
 	if (!items || !ARRAY_GROW(s->runs, s->runs_n))
@@ -119,7 +120,7 @@ static int write_run(struct sorter *s, struct err *e)
 	*r = (struct sorted_run){.next_block = s->blocks_n};
 	buf_init(&r->block, BUFFER_BYTES_MAX);
 	for (size_t i = 0; i < n && !code; i++) {
-		struct item moved = items[i];
+		struct sorter_item moved = items[i];
 		moved.offset = (uint32_t)(r->block.len + sizeof moved);
 		buf_append(&r->block, &moved, sizeof moved);
 		buf_append(&r->block, s->entries.data + items[i].offset, moved.size_bytes);
@@ -136,7 +137,7 @@ static int write_run(struct sorter *s, struct err *e)
 
 static int add_entry(struct sorter *s, const struct value *row, struct err *e)
 {
-	struct item item = {index_key_prefix(s->key, row), (uint32_t)s->entries.len, 0};
+	struct sorter_item item = {index_key_prefix(s->key, row), (uint32_t)s->entries.len, 0};
 
 	s->compares |= !index_key_prefix_is_whole(s->key, row);
 	for (uint32_t i = 0; i < s->key->n; i++)
@@ -186,7 +187,7 @@ static int advance(struct sorter *s, struct sorted_run *r, struct err *e)
 	size_t at = r->item.offset + r->item.size_bytes;
 
 	if (at == r->block.len && r->next_block == r->end_block) {
-		r->item = (struct item){UINT64_MAX, (uint32_t)at, 0};
+		r->item = (struct sorter_item){UINT64_MAX, (uint32_t)at, 0};
 		return 0;
 	}
 	if (at == r->block.len) {

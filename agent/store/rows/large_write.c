@@ -12,12 +12,12 @@ struct large_write {
 	sqlite3_file *file;
 	uint64_t bytes_max, entry_bytes_max;
 	struct buf ends;   /* uint64_t: where each part ends in the file */
-	struct buf tables; /* struct table, after large_write_seal() */
+	struct buf tables; /* struct large_table, after large_write_seal() */
 	struct buf part;   /* scratch */
 	struct err err;
 };
 
-struct table {
+struct large_table {
 	struct blob *name;
 	uint32_t last; /* the last part that changes it */
 };
@@ -39,10 +39,11 @@ struct large_write *large_write_new(uint64_t bytes_max, uint64_t entry_bytes_max
 	return l;
 }
 
-static struct table *table_at(const struct large_write *l, size_t i)
+static struct large_table *table_at(const struct large_write *l, size_t i)
 {
-	return i < l->tables.len / sizeof(struct table) ? (struct table *)(void *)l->tables.data + i
-							: NULL;
+	return i < l->tables.len / sizeof(struct large_table)
+		       ? (struct large_table *)(void *)l->tables.data + i
+		       : NULL;
 }
 
 void large_write_free(struct large_write *l)
@@ -133,7 +134,7 @@ void large_write_take_back(struct large_write *l, uint32_t number, struct buf *o
 
 static void note_table(struct large_write *l, struct slice name, uint32_t number)
 {
-	struct table *known;
+	struct large_table *known;
 
 	for (size_t i = 0; (known = table_at(l, i)); i++) {
 		if (slice_eq(blob_slice(known->name), name)) {
@@ -141,7 +142,7 @@ static void note_table(struct large_write *l, struct slice name, uint32_t number
 			return;
 		}
 	}
-	struct table t = {blob_new(name.p, (uint32_t)name.n), number};
+	struct large_table t = {blob_new(name.p, (uint32_t)name.n), number};
 	if (t.name)
 		buf_append(&l->tables, &t, sizeof t);
 	if (t.name && buf_ok(&l->tables))
@@ -171,7 +172,7 @@ static void survey(struct large_write *l, uint32_t number)
 
 static void put_later(const struct large_write *l, uint32_t number, struct buf *names)
 {
-	const struct table *t;
+	const struct large_table *t;
 
 	for (size_t i = 0; (t = table_at(l, i)); i++)
 		if (t->last > number)

@@ -210,7 +210,7 @@ int define_run_edit(struct run *run, const struct sql_statement *q, struct err *
 {
 	bool same_defaults = q->descriptor.traits & TRAIT_SAME_DEFAULTS && !run->r->user;
 	struct slice text = q->text;
-	struct replacement r = {0};
+	struct table_replacement r = {0};
 	int code = run_write_ready(run, e);
 
 	if (!code && define_replaces(text))

@@ -11,7 +11,7 @@
 #define COLUMNS_MAX 16 /* MySQL's keys have no more */
 #define TYPE_MAX 24    /* how much of a type name readable_number needs */
 
-struct search {
+struct duplicate_search {
 	char table[256];
 	bool has_rowid;
 	uint16_t declared[COLUMNS_MAX], stored[COLUMNS_MAX]; /* positions of the columns */
@@ -23,7 +23,8 @@ struct search {
 };
 
 /* Reads "t.a, t.b" on the assumption that the table's name has `table_n` bytes. */
-static bool read_columns(struct run *run, const char *names, size_t table_n, struct search *s)
+static bool read_columns(struct run *run, const char *names, size_t table_n,
+			 struct duplicate_search *s)
 {
 	char column[256], separator[sizeof s->table + 3];
 	struct schema_table *t = NULL;
@@ -51,7 +52,7 @@ static bool read_columns(struct run *run, const char *names, size_t table_n, str
 }
 
 /* Any dot may end the table's name. */
-static bool find_columns(struct run *run, const char *names, struct search *s)
+static bool find_columns(struct run *run, const char *names, struct duplicate_search *s)
 {
 	for (const char *dot = names; (dot = strchr(dot, '.')); dot++)
 		if (read_columns(run, names, (size_t)(dot - names), s))
@@ -59,7 +60,7 @@ static bool find_columns(struct run *run, const char *names, struct search *s)
 	return false;
 }
 
-static void put(struct search *s, const char *text, size_t n)
+static void put(struct duplicate_search *s, const char *text, size_t n)
 {
 	size_t room = sizeof s->text - 1 - s->len;
 
@@ -70,7 +71,7 @@ static void put(struct search *s, const char *text, size_t n)
 }
 
 /* Control characters, and non-ASCII bytes of blobs, are shown as \xFF. */
-static void put_value(struct search *s, const char *declared, sqlite3_value *v)
+static void put_value(struct duplicate_search *s, const char *declared, sqlite3_value *v)
 {
 	char hex[5], room[DECIMAL_TEXT_MAX];
 	int type = sqlite3_value_type(v); /* read first: conversion to text changes the type */
@@ -95,7 +96,7 @@ static void put_value(struct search *s, const char *declared, sqlite3_value *v)
 static void on_row(void *ctx, sqlite3 *db, int op, const char *db_name, const char *name,
 		   sqlite3_int64 rowid, sqlite3_int64 new_rowid)
 {
-	struct search *s = ctx;
+	struct duplicate_search *s = ctx;
 	sqlite3_value *v;
 
 	(void)db_name, (void)rowid, (void)new_rowid;
@@ -170,7 +171,7 @@ static void name_columns(struct run *run, struct err *e)
 
 void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 {
-	struct search s = {.n = 0};
+	struct duplicate_search s = {.n = 0};
 	struct connection *c = run->c;
 	char *sql = NULL;
 

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-struct script {
+struct row_script {
 	struct run *run;
 	const struct sql_statement *q;
 	struct slice *statements;
@@ -21,7 +21,7 @@ struct script {
 };
 
 /* Splits the script, so that its statements can be found in the cache. */
-static int split(struct script *s, struct err *e)
+static int split(struct row_script *s, struct err *e)
 {
 	struct slice text = s->q->text;
 	size_t at = 0;
@@ -37,7 +37,7 @@ static int split(struct script *s, struct err *e)
 	return 0;
 }
 
-static void count(struct script *s)
+static void count(struct row_script *s)
 {
 	const struct sql_effects *t = &s->run->ns->capture.tally;
 	int64_t id = sqlite3_last_insert_rowid(s->run->c->db);
@@ -78,7 +78,7 @@ static void keep_params(struct sql_statement *q, uint32_t n)
 	q->params_n = n;
 }
 
-static int run_one(struct script *s, struct slice text, struct err *e)
+static int run_one(struct row_script *s, struct slice text, struct err *e)
 {
 	struct run *run = s->run;
 	struct sql_statement given = *s->q;
@@ -108,7 +108,7 @@ static int run_one(struct script *s, struct slice text, struct err *e)
 	return code;
 }
 
-static int run_row(struct script *s, struct err *e)
+static int run_row(struct row_script *s, struct err *e)
 {
 	int code = 0;
 
@@ -119,7 +119,7 @@ static int run_row(struct script *s, struct err *e)
 
 int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 {
-	struct script s = {.run = run, .q = q, .sqlite_id = run->inserted};
+	struct row_script s = {.run = run, .q = q, .sqlite_id = run->inserted};
 	uint32_t flags = run->r->sql->flags;
 
 	run->last = NULL; /* the script's statements may displace it from the cache */

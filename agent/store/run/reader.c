@@ -27,7 +27,7 @@ struct reader_link {
 };
 
 /* Stored contiguously, because each request looks for its namespace among them. */
-struct slot {
+struct reader_slot {
 	uint64_t ns, used;
 	struct reader_link *link;
 };
@@ -36,7 +36,7 @@ struct reader {
 	struct reader_options o;
 	_Atomic uint32_t statement_ms_max, rows_max; /* also read by the threads of lent views */
 	char *vfs;
-	struct slot *slots; /* connections_max */
+	struct reader_slot *slots; /* connections_max */
 	uint32_t links_n;
 	uint64_t uses;
 	struct reader_link *last; /* the most recently used one; NULL: it is closed */
@@ -236,7 +236,7 @@ static int link_get(struct reader *r, const char *dir, uint64_t ns, struct reade
 		if (r->links_n == r->o.connections_max || (r->links_n && store_vfs_crowded()))
 			close_oldest(r);
 		at = r->links_n++;
-		r->slots[at] = (struct slot){.ns = ns, .link = k};
+		r->slots[at] = (struct reader_slot){.ns = ns, .link = k};
 	}
 	r->slots[at].used = ++r->uses;
 	*ret_link = r->last = r->slots[at].link;

@@ -6,7 +6,7 @@
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static const sqlite3_value *absent;
 
-struct seen {
+struct seen_rows {
 	unsigned rows;
 	sqlite3_value *second[3]; /* of each row */
 };
@@ -14,7 +14,7 @@ struct seen {
 static void look(void *ctx, sqlite3 *db, int op, const char *schema, const char *table,
 		 sqlite3_int64 before, sqlite3_int64 after)
 {
-	struct seen *s = ctx;
+	struct seen_rows *s = ctx;
 
 	(void)op, (void)schema, (void)table, (void)before, (void)after;
 	if (s->rows < 3 && sqlite3_preupdate_new(db, 1, &s->second[s->rows]) == SQLITE_OK)
@@ -24,7 +24,7 @@ static void look(void *ctx, sqlite3 *db, int op, const char *schema, const char 
 /* Copies two rows that lack the column, and one that holds NULL. */
 static void find_out(void)
 {
-	struct seen s = {0};
+	struct seen_rows s = {0};
 	sqlite3 *db = NULL;
 
 	if (sqlite3_open_v2(":memory:", &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, NULL) ==

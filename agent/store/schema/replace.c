@@ -29,13 +29,13 @@ static bool take_string(struct slice *text, char **ret_string)
 }
 
 /* The table as it is, or as the new text defines it in a scratch database. */
-struct side {
+struct defined_table {
 	struct connection *c;
 	struct table_description d;
 	char *sql; /* NULL: there is no table with exactly this name */
 };
 
-static int read_side(struct side *s, const char *table, struct err *e)
+static int read_side(struct defined_table *s, const char *table, struct err *e)
 {
 	int code = own_sql_describe(s->c, table, DESCRIBE_ROWID | DESCRIBE_INDEXES | DESCRIBE_KIND,
 				    &s->d, e);
@@ -46,14 +46,15 @@ static int read_side(struct side *s, const char *table, struct err *e)
 				     table);
 }
 
-static void side_done(struct side *s)
+static void side_done(struct defined_table *s)
 {
 	describe_done(&s->d);
 	sqlite3_free(s->sql);
 }
 
 /* The old columns must keep what rows and indexes depend on. Ordinary ones may follow them. */
-static bool columns_fit(const struct side *old, const struct side *new, const char *table)
+static bool columns_fit(const struct defined_table *old, const struct defined_table *new,
+			const char *table)
 {
 	if (new->d.columns_n < old->d.columns_n || new->d.keys_n != old->d.keys_n)
 		return false;
@@ -168,8 +169,8 @@ static int check_added(struct connection *apart, const struct described_column *
 
 /* Rows from before an ADD COLUMN lack the column and read as its default. If the default changes,
  * r->first is a statement that first stores the old default in those rows. */
-static int compare_columns(const struct side *old, const struct side *new, bool same_defaults,
-			   struct replacement *r, struct err *e)
+static int compare_columns(const struct defined_table *old, const struct defined_table *new,
+			   bool same_defaults, struct table_replacement *r, struct err *e)
 {
 	sqlite3_str *first = sqlite3_str_new(NULL);
 	int code = 0;
@@ -193,7 +194,8 @@ static int compare_columns(const struct side *old, const struct side *new, bool 
 	return code;
 }
 
-static int compare(const struct side *old, const struct side *new, const char *table, struct err *e)
+static int compare(const struct defined_table *old, const struct defined_table *new,
+		   const char *table, struct err *e)
 {
 	struct buf now, then;
 	int64_t counts = 0, counted = 0;
@@ -228,7 +230,7 @@ static int compare(const struct side *old, const struct side *new, const char *t
 	return code;
 }
 
-void replacement_done(struct replacement *r)
+void replacement_done(struct table_replacement *r)
 {
 	free(r->table);
 	sqlite3_free(r->first);
@@ -241,11 +243,11 @@ static int no_memory(struct err *e)
 }
 
 int replace_table(struct connection *c, struct slice text, bool same_defaults,
-		  struct replacement *r, struct err *e)
+		  struct table_replacement *r, struct err *e)
 {
 	struct connection_options o = {.path = ":memory:", .existing = true, .statements_max = 8};
 	struct connection apart;
-	struct side old = {.c = c}, new = {.c = &apart};
+	struct defined_table old = {.c = c}, new = {.c = &apart};
 	bool before = c->internal;
 	char *sql = NULL;
 	int code;
@@ -306,7 +308,7 @@ static char *rename_statement(const char *table, const char *sql, const char *ol
 	return statement;
 }
 
-int replace_index_name(struct connection *c, struct slice text, struct replacement *r,
+int replace_index_name(struct connection *c, struct slice text, struct table_replacement *r,
 		       struct err *e)
 {
 	char old[NAME_SIZE], new[NAME_SIZE];

@@ -15,20 +15,20 @@
 
 /* What all nodes are to execute. It starts as zeros; call replacement_done() also after a failure.
  */
-struct replacement {
+struct table_replacement {
 	char *table;
 	char *first;	    /* NULL, or a statement on the rows that must come before */
 	char *sql;	    /* NULL: there is nothing to do */
 	bool has_read_rows; /* for the check */
 	int first_added;    /* the number of the first new column; 0: there is none */
 };
-void replacement_done(struct replacement *r);
+void replacement_done(struct table_replacement *r);
 
 /* `same_defaults`: no row lacks a column whose default changes. */
 int replace_table(struct connection *c, struct slice text, bool same_defaults,
-		  struct replacement *r, struct err *e);
+		  struct table_replacement *r, struct err *e);
 /* Translates DEFINE_RENAME_INDEX. */
-int replace_index_name(struct connection *c, struct slice text, struct replacement *r,
+int replace_index_name(struct connection *c, struct slice text, struct table_replacement *r,
 		       struct err *e);
 
 #endif

@@ -11,7 +11,7 @@
 #define NOTED_BYTES_MAX (256u << 20)
 #define SLICE(s) (int)(s).n, (const char *)(s).p
 
-struct query {
+struct key_query {
 	sqlite3_str *sql;
 	const char *table, *name;
 	const char *row; /* the condition that selects one row by its parameters */
@@ -19,7 +19,7 @@ struct query {
 
 static void put_lookup(void *query, struct slice terms, struct slice where)
 {
-	struct query *q = query;
+	struct key_query *q = query;
 
 	if (!where.n)
 		where = slice_str("1");
@@ -51,7 +51,7 @@ static char *row_condition(const struct schema_table *t)
 int duplicates_prepare(struct connection *c, struct schema_table *t, struct err *e)
 {
 	char *row = row_condition(t);
-	struct query q = {.sql = sqlite3_str_new(NULL), .table = t->name, .row = row};
+	struct key_query q = {.sql = sqlite3_str_new(NULL), .table = t->name, .row = row};
 	sqlite3_stmt *objects = NULL;
 	struct buf declared;
 	int code =
@@ -168,7 +168,7 @@ static void put_terms(sqlite3_str *sql, struct slice terms, const char *separato
 
 static void put_listing(void *query, struct slice terms, struct slice where)
 {
-	struct query *q = query;
+	struct key_query *q = query;
 
 	sqlite3_str_appendall(q->sql, " SELECT ");
 	put_terms(q->sql, terms, ", ");
@@ -183,5 +183,5 @@ static void put_listing(void *query, struct slice terms, struct slice where)
 
 void duplicates_put_listing(sqlite3_str *sql, const char *table, struct slice declared)
 {
-	suspend_unique_keys(declared, put_listing, &(struct query){.sql = sql, .table = table});
+	suspend_unique_keys(declared, put_listing, &(struct key_query){.sql = sql, .table = table});
 }

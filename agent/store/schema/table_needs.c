@@ -17,7 +17,7 @@
 	"name = %Q COLLATE NOCASE UNION ALL SELECT '' FROM pragma_module_list WHERE name = %Q "  \
 	"COLLATE NOCASE"
 
-struct finding {
+struct needs_search {
 	struct connection *c;
 	struct statement *st;
 	struct slice sql;
@@ -30,7 +30,7 @@ struct finding {
 };
 
 /* `table` "": on the namespace. PRIVILEGES_ALL stands for any privilege. */
-static void need(struct finding *f, const char *table, uint32_t privileges)
+static void need(struct needs_search *f, const char *table, uint32_t privileges)
 {
 	permission_put(
 		&f->st->permissions,
@@ -43,9 +43,9 @@ static void need(struct finding *f, const char *table, uint32_t privileges)
 
 /* --- reads --- */
 
-static void read_all(struct finding *f, struct slice sql);
+static void read_all(struct needs_search *f, struct slice sql);
 
-static void read_view(struct finding *f, const char *name, struct slice sql)
+static void read_view(struct needs_search *f, const char *name, struct slice sql)
 {
 	struct slice view = f->view, outer = f->definers;
 	struct slice definer = marks_runs_as(sql);
@@ -66,7 +66,7 @@ static void read_view(struct finding *f, const char *name, struct slice sql)
 	buf_done(&definers);
 }
 
-static void read_table(struct finding *f, const char *name)
+static void read_table(struct needs_search *f, const char *name)
 {
 	char *sql = NULL;
 
@@ -84,7 +84,7 @@ static void read_table(struct finding *f, const char *name)
 	sqlite3_free(sql);
 }
 
-static void read_all(struct finding *f, struct slice sql)
+static void read_all(struct needs_search *f, struct slice sql)
 {
 	for (struct sql_reads r = {.sql = sql}; !f->code && sql_reads_next(&r);)
 		read_table(f, r.name);
@@ -92,13 +92,13 @@ static void read_all(struct finding *f, struct slice sql)
 
 /* --- statements --- */
 
-static bool take(struct finding *f, const char *pattern)
+static bool take(struct needs_search *f, const char *pattern)
 {
 	return token_take(f->sql, &f->at, pattern);
 }
 
 /* "" if it is too long to have a grant. */
-static const char *take_name(struct finding *f)
+static const char *take_name(struct needs_search *f)
 {
 	if (!take(f, "IF NOT EXISTS"))
 		take(f, "IF EXISTS");
@@ -108,7 +108,7 @@ static const char *take_name(struct finding *f)
 	return f->name;
 }
 
-static bool find_in_change(struct finding *f)
+static bool find_in_change(struct needs_search *f)
 {
 	while (!token_is_any(token_peek(f->sql, f->at), WORDS("INSERT", "UPDATE", "DELETE")) &&
 	       !token_follows(f->sql, f->at, "REPLACE INTO"))
@@ -126,7 +126,7 @@ static bool find_in_change(struct finding *f)
 	return true;
 }
 
-static void need_on_table_of(struct finding *f, const char *type, uint32_t privileges)
+static void need_on_table_of(struct needs_search *f, const char *type, uint32_t privileges)
 {
 	char *table = NULL;
 
@@ -138,7 +138,7 @@ static void need_on_table_of(struct finding *f, const char *type, uint32_t privi
 	sqlite3_free(table);
 }
 
-static bool find_in_definition(struct finding *f)
+static bool find_in_definition(struct needs_search *f)
 {
 	uint32_t needs = f->st->needs;
 
@@ -165,7 +165,7 @@ static bool find_in_definition(struct finding *f)
 }
 
 /* Finds all but the reads from f->at on. false: the needs cannot be attributed to tables. */
-static bool find_in_statement(struct finding *f)
+static bool find_in_statement(struct needs_search *f)
 {
 	while (take(f, ";"))
 		;
@@ -190,7 +190,7 @@ static bool find_in_statement(struct finding *f)
 /* A reader keeps its statements when the schema changes. */
 static int update(struct connection *c, struct statement *st, struct err *e)
 {
-	struct finding f = {.c = c, .st = st, .sql = slice_str(sqlite3_sql(st->stmt)), .e = e};
+	struct needs_search f = {.c = c, .st = st, .sql = slice_str(sqlite3_sql(st->stmt)), .e = e};
 	sqlite3_stmt *pragma = NULL;
 
 	f.code = own_sql_kept(c, "PRAGMA schema_version", &pragma, e);
@@ -214,7 +214,7 @@ static int update(struct connection *c, struct statement *st, struct err *e)
  */
 static uint32_t needs_for_routine(const struct statement *st)
 {
-	struct finding f = {.sql = slice_str(sqlite3_sql(st->stmt))};
+	struct needs_search f = {.sql = slice_str(sqlite3_sql(st->stmt))};
 
 	while (take(&f, ";"))
 		;

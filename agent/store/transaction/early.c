@@ -15,7 +15,7 @@ static uint64_t only_row(const struct transaction *t, const struct write_set *se
 
 void early_decide(struct transaction *t, const struct write_set *set, struct store_request *r)
 {
-	const struct history *h = &t->ns->transactions.history;
+	const struct row_history *h = &t->ns->transactions.history;
 	uint64_t row = only_row(t, set);
 
 	r->settled = !history_affects(h, set, h->committed);

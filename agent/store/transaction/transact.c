@@ -59,7 +59,7 @@ uint64_t transact_bytes(const struct transaction *t)
 
 void transact_date(struct transaction *t, uint64_t snapshot)
 {
-	struct history *h = &t->ns->transactions.history;
+	struct row_history *h = &t->ns->transactions.history;
 
 	t->since = snapshot;
 	t->dated = true;

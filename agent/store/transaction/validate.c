@@ -133,7 +133,7 @@ static int check_native(const struct transaction *t, const struct write_set *set
 int validate_find_suspects(struct transaction *t, const struct write_set *set,
 			   struct suspects *ret_suspects, struct err *e)
 {
-	const struct history *h = &t->ns->transactions.history;
+	const struct row_history *h = &t->ns->transactions.history;
 	struct suspects s = {.by_table = set->by_table};
 
 	*ret_suspects = s;

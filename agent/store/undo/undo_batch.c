@@ -12,7 +12,7 @@
 /* Tries of the remaining changes together, each without those that have failed. */
 #define ROUNDS_MAX 16
 
-struct item {
+struct batch_item {
 	struct row_write write;
 	bool owns_writer;
 	enum { ITEM_OPEN, ITEM_AWAITS_INSERT, ITEM_MADE, ITEM_LEFT_OUT } state;
@@ -22,7 +22,7 @@ struct item {
 struct undo_batch {
 	struct resolver resolver;
 	struct namespace *ns;
-	struct item *items;
+	struct batch_item *items;
 	size_t items_n, open_n;
 	struct capture_mark mark;
 };
@@ -32,7 +32,7 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory for an undo");
 }
 
-static int find_writer(struct undo_batch *b, struct item *it, struct err *e)
+static int find_writer(struct undo_batch *b, struct batch_item *it, struct err *e)
 {
 	struct slice table = it->write.change.table;
 	struct target *s;
@@ -62,8 +62,8 @@ static int decode(struct undo_batch *b, struct slice changes, struct err *e)
 	for (struct rd r = rd_of(changes); rd_left(&r) && !code;) {
 		if (!ARRAY_GROW(b->items, b->items_n))
 			return no_memory(e);
-		struct item *it = &b->items[b->items_n++];
-		*it = (struct item){0};
+		struct batch_item *it = &b->items[b->items_n++];
+		*it = (struct batch_item){0};
 		buf_init(&it->write.before, SIZE_MAX);
 		buf_init(&it->write.after, SIZE_MAX);
 		code = b->items_n <= UNDO_CHANGES_MAX && undo_change_get(&r, &it->write.change)
@@ -89,7 +89,7 @@ static int end_attempt(struct undo_batch *b, bool keeps, struct err *e)
 }
 
 /* Returns 1 if `code` concerns only this change, and otherwise `code`. */
-static int note_failure(struct item *it, int code, struct err *e)
+static int note_failure(struct batch_item *it, int code, struct err *e)
 {
 	if (code != ERR_SQL)
 		return code;
@@ -103,7 +103,7 @@ static int note_failure(struct item *it, int code, struct err *e)
 	return it->reason ? 1 : no_memory(e);
 }
 
-static int try_alone(struct undo_batch *b, struct item *it, struct err *e)
+static int try_alone(struct undo_batch *b, struct batch_item *it, struct err *e)
 {
 	int code = begin_attempt(b, e);
 
@@ -126,7 +126,7 @@ static int sweep(struct undo_batch *b, struct err *e)
 	for (int n = 0; n < SWEEPS_MAX && b->open_n != before; n++) {
 		before = b->open_n;
 		for (size_t i = 0; i < b->items_n && !code; i++) {
-			struct item *it = &b->items[n % 2 ? b->items_n - 1 - i : i];
+			struct batch_item *it = &b->items[n % 2 ? b->items_n - 1 - i : i];
 			if (it->state == ITEM_OPEN)
 				code = try_alone(b, it, e);
 		}
@@ -136,7 +136,7 @@ static int sweep(struct undo_batch *b, struct err *e)
 
 /* SQLite checks unique keys immediately. So if a row's new key is still in use, the row is deleted
  * now and inserted again after the other changes. */
-static int write_or_step_aside(struct undo_batch *b, struct item *it, struct err *e)
+static int write_or_step_aside(struct undo_batch *b, struct batch_item *it, struct err *e)
 {
 	struct capture_mark mark = capture_mark(&b->ns->capture);
 	int code = namespace_run(b->ns, SQL_PROBE, e);
@@ -154,7 +154,7 @@ static int write_or_step_aside(struct undo_batch *b, struct item *it, struct err
 	return namespace_run(b->ns, SQL_PROBE_RELEASE, e) ? e->code : code;
 }
 
-static int insert_again(struct undo_batch *b, struct item *it, struct err *e)
+static int insert_again(struct undo_batch *b, struct batch_item *it, struct err *e)
 {
 	bool awaits = it->state == ITEM_AWAITS_INSERT;
 
@@ -163,18 +163,18 @@ static int insert_again(struct undo_batch *b, struct item *it, struct err *e)
 	return awaits ? row_write_insert(&it->write, e) : 0;
 }
 
-static int check(struct undo_batch *b, struct item *it, struct err *e)
+static int check(struct undo_batch *b, struct batch_item *it, struct err *e)
 {
 	(void)b;
 	return row_write_check(&it->write, e);
 }
 
-typedef int phase(struct undo_batch *b, struct item *it, struct err *e);
+typedef int phase(struct undo_batch *b, struct batch_item *it, struct err *e);
 
 static int run_phase(struct undo_batch *b, phase *run, struct err *e)
 {
 	for (size_t i = 0; i < b->items_n; i++) {
-		struct item *it = &b->items[i];
+		struct batch_item *it = &b->items[i];
 		int failed = it->state < ITEM_MADE ? note_failure(it, run(b, it, e), e) : 0;
 		if (failed < 0)
 			return failed;
@@ -241,7 +241,7 @@ static int run_changes(struct run *run, struct slice changes, struct err *e)
 	if (!code)
 		put_result(&b, run);
 	for (size_t i = 0; i < b.items_n; i++) {
-		struct item *it = &b.items[i];
+		struct batch_item *it = &b.items[i];
 		row_writer_free(it->owns_writer ? it->write.writer : NULL);
 		buf_done(&it->write.before);
 		buf_done(&it->write.after);

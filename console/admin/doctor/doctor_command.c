@@ -55,7 +55,7 @@ static int examine(struct cli *cli, struct check_outcome *outcomes, struct err *
 	return rc;
 }
 
-static void put_finding(struct table *t, const json_t *finding)
+static void put_finding(struct output_table *t, const json_t *finding)
 {
 	const json_t *nodes = json_object_get(finding, "nodes");
 	char names[NAMES_BYTES_MAX];
@@ -67,13 +67,13 @@ static void put_finding(struct table *t, const json_t *finding)
 	table_cell(t, TINT_PLAIN, "%s%s", names, json_field_text(finding, "detail"));
 }
 
-static void continue_check(struct table *t)
+static void continue_check(struct output_table *t)
 {
 	table_cell(t, TINT_PLAIN, "%s", "");
 	table_cell(t, TINT_PLAIN, "%s", "");
 }
 
-static void put_for_people(struct table *t, const char *id, const struct check_outcome *o)
+static void put_for_people(struct output_table *t, const char *id, const struct check_outcome *o)
 {
 	table_cell(t, TINT_PLAIN, "%s", id);
 	table_cell(t, styles[o->result].tint, "%s", styles[o->result].label);
@@ -92,7 +92,7 @@ static void put_for_people(struct table *t, const char *id, const struct check_o
 }
 
 /* A line for each finding, or one for a check that has none. */
-static void put_tsv(struct table *t, const char *id, const struct check_outcome *o)
+static void put_tsv(struct output_table *t, const char *id, const struct check_outcome *o)
 {
 	for (size_t i = 0; i == 0 || i < json_array_size(o->findings); i++) {
 		const json_t *finding = json_array_get(o->findings, i);
@@ -114,7 +114,7 @@ static void print_table(const struct cli *cli, const struct check_outcome *outco
 		{"command", "", ALIGN_LEFT},
 	};
 	bool tsv = cli->output == OUTPUT_TSV;
-	struct table *t = table_new(columns, tsv ? 5 : 3);
+	struct output_table *t = table_new(columns, tsv ? 5 : 3);
 
 	if (!t)
 		return;

@@ -96,7 +96,7 @@ static bool put_state(const json_t *m, bool removed, const struct member_progres
 	return p->known && p->placed == p->groups && !down;
 }
 
-static void list_row(struct table *t, const json_t *list, const json_t *m, const char *none)
+static void list_row(struct output_table *t, const json_t *list, const json_t *m, const char *none)
 {
 	const char *role = json_field_text(m, "role"), *zone = json_field_text(m, "zone");
 	struct member_progress p;
@@ -140,7 +140,7 @@ static int member_answer_list(struct cli *cli)
 		output_json(stdout, list);
 		return EXIT_DONE;
 	}
-	struct table *t = table_new(columns, sizeof columns / sizeof columns[0]);
+	struct output_table *t = table_new(columns, sizeof columns / sizeof columns[0]);
 	const json_t *members = json_object_get(list, "members");
 	for (size_t i = 0; i < json_array_size(members); i++)
 		list_row(t, list, json_array_get(members, i), cli->output == OUTPUT_TSV ? "" : "-");

@@ -72,7 +72,7 @@ static int list_users(const struct cli *cli, sqlite3 *db, struct err *e)
 						{"role", "ROLE", ALIGN_LEFT},
 						{"password", "PASSWORD", ALIGN_LEFT},
 						{"key", "KEY", ALIGN_LEFT}};
-	struct table *t = table_new(columns, 4);
+	struct output_table *t = table_new(columns, 4);
 	sqlite3_stmt *row = NULL;
 	int rc = t ? db_prepare(db, SELECT_USERS, &row, e)
 		   : err_set(e, ERR_NOMEM, "no memory for the users");

@@ -56,7 +56,7 @@ void content_page_sql(const struct layout_table *t, bool first, uint64_t limit, 
 	buf_printf(b, " LIMIT %" PRIu64, limit);
 }
 
-struct reading {
+struct content_reading {
 	struct caller *caller;
 	const char *namespace;
 	const struct layout_table *t;
@@ -74,7 +74,7 @@ static size_t key_at(const struct layout_table *t, size_t i)
 	return t->rowid ? 0 : t->keys[i];
 }
 
-static int take_key(struct reading *r, struct err *e)
+static int take_key(struct content_reading *r, struct err *e)
 {
 	struct rd rd = rd_of(buf_slice(&r->last));
 	size_t width = layout_width(r->t);
@@ -89,7 +89,7 @@ static int take_key(struct reading *r, struct err *e)
 	return rd_end(&rd) ? 0 : err_set(e, ERR_PROTOCOL, "cannot decode a row");
 }
 
-static int take_rows(struct reading *r, const struct sql_answer *a, uint64_t *ret_rows,
+static int take_rows(struct content_reading *r, const struct sql_answer *a, uint64_t *ret_rows,
 		     struct err *e)
 {
 	size_t width = layout_width(r->t);
@@ -118,7 +118,7 @@ static int take_rows(struct reading *r, const struct sql_answer *a, uint64_t *re
 }
 
 /* Chooses larger pages for small rows, and smaller ones after an answer was too large. */
-static void choose_limit(struct reading *r, size_t bytes)
+static void choose_limit(struct content_reading *r, size_t bytes)
 {
 	if (bytes < PAGE_BYTES / 2 && r->limit < PAGE_ROWS_MAX)
 		r->limit *= 2;
@@ -126,7 +126,7 @@ static void choose_limit(struct reading *r, size_t bytes)
 		r->limit /= 2;
 }
 
-static int read_page(struct reading *r, bool first, uint64_t *ret_rows, struct err *e)
+static int read_page(struct content_reading *r, bool first, uint64_t *ret_rows, struct err *e)
 {
 	struct client_statement statement = {
 		.params = r->key,
@@ -164,7 +164,7 @@ static int read_page(struct reading *r, bool first, uint64_t *ret_rows, struct e
 int content_each(struct client *c, const char *namespace, const struct layout_table *t,
 		 bool (*interrupted)(void), content_take *take, void *ctx, struct err *e)
 {
-	struct reading r = {
+	struct content_reading r = {
 		.namespace = namespace, .t = t, .limit = PAGE_ROWS, .take = take, .ctx = ctx};
 	uint64_t rows = 1;
 	int rc = caller_new(&r.caller, c, e);

@@ -153,7 +153,7 @@ static int write_row(void *ctx, struct copy_rows_table *t, enum copy_rows_state 
 }
 
 /* Statement texts, which must stay valid until everything has been written. */
-struct frame {
+struct request_frame {
 	struct texts before, after;
 };
 
@@ -172,8 +172,8 @@ static int put_text(struct texts *t, const char *verb, const char *name, struct 
 
 /* Restores the AUTOINCREMENT counter of a dropped table, because it may be higher than the ids of
  * its rows. */
-static int put_sequence(const struct copy_rows *m, const struct copy_rows_table *t, struct frame *f,
-			struct err *e)
+static int put_sequence(const struct copy_rows *m, const struct copy_rows_table *t,
+			struct request_frame *f, struct err *e)
 {
 	char *text, *name = sqlite3_mprintf("%Q", t->name);
 	int64_t there = 0, seq = -1;
@@ -200,8 +200,8 @@ static int put_sequence(const struct copy_rows *m, const struct copy_rows_table 
 
 /* Makes the statements before and after a table's rows: they create a dropped table, and drop and
  * recreate triggers. */
-static int frame_table(const struct copy_rows *m, const struct copy_rows_table *t, struct frame *f,
-		       struct err *e)
+static int frame_table(const struct copy_rows *m, const struct copy_rows_table *t,
+		       struct request_frame *f, struct err *e)
 {
 	bool off = t->is_gone || !m->o.run_triggers, counters = false;
 	int rc = 0;
@@ -221,7 +221,7 @@ static int frame_table(const struct copy_rows *m, const struct copy_rows_table *
 	return rc;
 }
 
-static void frame_done(struct frame *f)
+static void frame_done(struct request_frame *f)
 {
 	texts_done(&f->before);
 	texts_done(&f->after);
@@ -267,7 +267,7 @@ static int write_once(struct writing *w, struct err *e)
 	static const char defer[] = "PRAGMA defer_foreign_keys = ON";
 	struct copy_rows *m = w->m;
 	struct buf *texts = calloc(2 * m->tables_n + 1, sizeof *texts);
-	struct frame f = {0};
+	struct request_frame f = {0};
 	int rc = texts ? 0 : err_set(e, ERR_NOMEM, "no memory to write");
 
 	for (size_t i = 0; i < m->tables_n && !rc; i++) {
@@ -310,7 +310,7 @@ static int run(struct sender *s, const struct texts *t, struct err *e)
  * complete table. */
 static int make_table(struct writing *w, struct copy_rows_table *t, struct err *e)
 {
-	struct frame f = {0};
+	struct request_frame f = {0};
 	int rc = frame_table(w->m, t, &f, e);
 
 	if (!rc)
@@ -325,7 +325,7 @@ static int make_table(struct writing *w, struct copy_rows_table *t, struct err *
 /* Writes a table in several requests. Each of them drops the triggers and creates them again. */
 static int write_parts(struct writing *w, struct copy_rows_table *t, struct err *e)
 {
-	struct frame f = {0};
+	struct request_frame f = {0};
 	int rc = t->is_gone ? make_table(w, t, e) : 0;
 
 	if (!rc)

@@ -30,7 +30,7 @@ enum slot_state { SLOT_FREE, SLOT_ASKED, SLOT_ANSWERED };
 struct fetch;
 
 /* A range of the file that is being fetched, in order. */
-struct slot {
+struct fetch_slot {
 	struct fetch *f;
 	enum slot_state state;
 	uint64_t offset, end; /* equal: nothing is left */
@@ -43,7 +43,7 @@ struct fetch {
 	const struct fetch_options *o;
 	struct fetch_manifest m;
 	int fd;
-	struct slot slots[WINDOW];
+	struct fetch_slot slots[WINDOW];
 	uint64_t next; /* offset of the first byte that no slot has been given */
 	uint64_t done;
 	uint64_t heard_ms;	     /* time of the last answer */
@@ -219,7 +219,7 @@ static int open_copy(struct fetch *f, struct err *e)
 
 static void answered(void *ctx, int status, struct slice body)
 {
-	struct slot *s = ctx;
+	struct fetch_slot *s = ctx;
 
 	pthread_mutex_lock(&s->f->lock);
 	buf_clear(&s->body);
@@ -233,7 +233,7 @@ static void answered(void *ctx, int status, struct slice body)
 /* The lock protects only a slot's state. The slot itself belongs to this thread while it is free or
  * answered, and to the answer's callback while it is requested. The network's threads therefore
  * never wait for the disk. */
-static enum slot_state get_state(struct slot *s)
+static enum slot_state get_state(struct fetch_slot *s)
 {
 	pthread_mutex_lock(&s->f->lock);
 	enum slot_state state = s->state;
@@ -241,14 +241,14 @@ static enum slot_state get_state(struct slot *s)
 	return state;
 }
 
-static void set_state(struct slot *s, enum slot_state state)
+static void set_state(struct fetch_slot *s, enum slot_state state)
 {
 	pthread_mutex_lock(&s->f->lock);
 	s->state = state;
 	pthread_mutex_unlock(&s->f->lock);
 }
 
-static void ask(struct fetch *f, struct slot *s, uint64_t now_ms)
+static void ask(struct fetch *f, struct fetch_slot *s, uint64_t now_ms)
 {
 	struct rpc_conn *c = client_conn(f->o->client, f->o->node);
 	struct snapshot_read read = {
@@ -296,7 +296,7 @@ static int write_at(int fd, struct slice bytes, uint64_t offset, const char *pat
 	return 0;
 }
 
-static int take_chunk(struct fetch *f, struct slot *s, const struct snapshot_chunk *chunk,
+static int take_chunk(struct fetch *f, struct fetch_slot *s, const struct snapshot_chunk *chunk,
 		      struct err *e)
 {
 	int rc;
@@ -320,7 +320,7 @@ static int take_chunk(struct fetch *f, struct slot *s, const struct snapshot_chu
 	return 0;
 }
 
-static int take_answer(struct fetch *f, struct slot *s, uint64_t now_ms, struct err *e)
+static int take_answer(struct fetch *f, struct fetch_slot *s, uint64_t now_ms, struct err *e)
 {
 	struct snapshot_answer answer;
 	int rc;
@@ -380,7 +380,7 @@ static bool step(struct fetch *f, int *rc, struct err *e)
 	bool moved = false;
 
 	for (unsigned i = 0; i < WINDOW && !*rc && !f->gone; i++) {
-		struct slot *s = &f->slots[i];
+		struct fetch_slot *s = &f->slots[i];
 		if (get_state(s) == SLOT_ANSWERED) {
 			*rc = take_answer(f, s, now_ms, e);
 			moved = true;

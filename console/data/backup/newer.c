@@ -16,7 +16,7 @@ struct candidate {
 	bool created;		       /* since_us is the time of its creation */
 };
 
-struct search {
+struct newer_search {
 	const struct forward_options *o;
 	uint64_t last_id, made_us, until_us;
 	bool saw_meta;
@@ -24,7 +24,7 @@ struct search {
 	size_t n;
 };
 
-static struct candidate *find(struct search *s, uint64_t id, const char *name)
+static struct candidate *find(struct newer_search *s, uint64_t id, const char *name)
 {
 	size_t i = s->n;
 
@@ -45,7 +45,7 @@ static struct candidate *find(struct search *s, uint64_t id, const char *name)
 
 static int take_line(void *ctx, const struct feed_line *l, bool *ret_past, struct err *e)
 {
-	struct search *s = ctx;
+	struct newer_search *s = ctx;
 	bool of_list = l->group == 0 && l->table && strcmp(l->table, "namespaces") == 0;
 	uint64_t id = of_list ? json_field_count(l->key, "id") : l->group ? l->namespace_id : 0;
 
@@ -68,7 +68,7 @@ static int take_line(void *ctx, const struct feed_line *l, bool *ret_past, struc
 	return 0;
 }
 
-static int search_cluster(struct search *s, struct err *e)
+static int search_cluster(struct newer_search *s, struct err *e)
 {
 	struct cli *cli = s->o->cli;
 	json_t *list = NULL;
@@ -94,7 +94,7 @@ static int search_cluster(struct search *s, struct err *e)
 int newer_find(const struct forward_options *o, uint64_t last_id, struct buf *names, bool *ret_sure,
 	       struct err *e)
 {
-	struct search s = {.o = o, .last_id = last_id};
+	struct newer_search s = {.o = o, .last_id = last_id};
 
 	moment_parse(o->stamp->made_at, &s.made_us, NULL);
 	s.until_us = o->until.seq	? s.made_us

@@ -10,14 +10,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct change {
+struct type_change {
 	struct my_type from, to; /* to.base is MY_UNKNOWN if the type is unchanged */
 };
 
 struct retype {
 	struct buf room;
 	char digits[DECIMAL_KEY_MAX];
-	struct change columns[];
+	struct type_change columns[];
 };
 
 static struct my_type type_of(const struct my_table *t, const char *name)
@@ -50,7 +50,7 @@ int retype_new(struct retype **ret_retype, const struct my_table *old, const str
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
 	buf_init(&r->room, 2u * SQL_REQUEST_BYTES_MAX);
 	for (size_t i = 0; now->columns_n && i < columns_n; i++) {
-		struct change c = {type_of(old, old_columns[i]), type_of(now, columns[i])};
+		struct type_change c = {type_of(old, old_columns[i]), type_of(now, columns[i])};
 		if (!is_same(&c.from, &c.to)) {
 			r->columns[i] = c;
 			changed = true;
@@ -79,7 +79,7 @@ static bool is_utf8(struct my_type t)
 
 /* Whether the value alone determines the result. ALTER TABLE converts a TIMESTAMP in its session's
  * time zone. Its rules for ENUM, SET, BIT, ZEROFILL and the bytes of a text need both types. */
-static bool is_convertible(const struct change *c)
+static bool is_convertible(const struct type_change *c)
 {
 	if (c->from.base == MY_UNKNOWN)
 		return true;
@@ -124,7 +124,7 @@ bool retype_value(struct retype *r, size_t column, struct value *v)
 
 	if (!r || r->columns[column].to.base == MY_UNKNOWN || v->type == VALUE_NULL)
 		return true;
-	const struct change *c = &r->columns[column];
+	const struct type_change *c = &r->columns[column];
 	if (!is_convertible(c))
 		return false;
 	struct value old = decode(r, &c->from, *v);

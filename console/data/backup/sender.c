@@ -11,7 +11,7 @@
 #define REQUEST_STATEMENTS 4000
 #define STATEMENT_BYTES 8 /* size of a statement without its values, if its text was sent */
 
-struct slot {
+struct sender_slot {
 	struct sender *sender;
 	struct caller *caller;
 	bool busy;
@@ -19,7 +19,7 @@ struct slot {
 
 struct sender {
 	struct sender_options o;
-	struct slot slots[SENDER_WINDOW_MAX];
+	struct sender_slot slots[SENDER_WINDOW_MAX];
 	unsigned slots_n;
 	/* The request that is being built: */
 	struct client_statement *statements;
@@ -97,7 +97,7 @@ static int failed(struct sender *s, struct err *e)
 
 static void done(void *ctx, const struct sql_answer *answer)
 {
-	struct slot *slot = ctx;
+	struct sender_slot *slot = ctx;
 	struct sender *s = slot->sender;
 
 	pthread_mutex_lock(&s->lock);
@@ -111,9 +111,9 @@ static void done(void *ctx, const struct sql_answer *answer)
 	pthread_mutex_unlock(&s->lock);
 }
 
-static struct slot *free_slot(struct sender *s)
+static struct sender_slot *free_slot(struct sender *s)
 {
-	struct slot *slot = NULL;
+	struct sender_slot *slot = NULL;
 
 	wait_for_room(s, s->o.window - 1);
 	pthread_mutex_lock(&s->lock);
@@ -175,7 +175,7 @@ static int send(struct sender *s, struct err *e)
 	r.statements = s->statements;
 	r.statements_n = s->statements_n;
 	point(s);
-	struct slot *slot = free_slot(s);
+	struct sender_slot *slot = free_slot(s);
 	rc = client_start(slot->caller, &r, done, slot, e);
 	if (rc) {
 		pthread_mutex_lock(&s->lock);

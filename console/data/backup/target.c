@@ -44,9 +44,10 @@ static int ask(struct client *c, const char *namespace, const char *sql, struct 
 	return rc;
 }
 
-int target_look(struct client *c, const char *namespace, struct target *ret_target, struct err *e)
+int target_look(struct client *c, const char *namespace, struct restore_target *ret_target,
+		struct err *e)
 {
-	struct target t = {.client = c, .namespace = namespace};
+	struct restore_target t = {.client = c, .namespace = namespace};
 	struct sql_result rows;
 	struct err why = {0};
 	struct buf body;
@@ -95,7 +96,7 @@ void target_warn_suspended(struct client *c, const char *namespace)
 	buf_done(&body);
 }
 
-int target_user_shards(const struct target *t, unsigned *ret_n, struct err *e)
+int target_user_shards(const struct restore_target *t, unsigned *ret_n, struct err *e)
 {
 	struct slice parent = user_shard_parent(slice_str(t->namespace));
 	struct sql_result rows;
@@ -114,7 +115,7 @@ int target_user_shards(const struct target *t, unsigned *ret_n, struct err *e)
 	return rc;
 }
 
-static int run(struct target *t, const char *namespace, const char *const *texts, size_t n,
+static int run(struct restore_target *t, const char *namespace, const char *const *texts, size_t n,
 	       struct err *e)
 {
 	struct sender_options o = {
@@ -135,7 +136,8 @@ static int run(struct target *t, const char *namespace, const char *const *texts
 }
 
 /* Sends CREATE, ALTER or DROP NAMESPACE to main. */
-static int run_on_name(struct target *t, const char *verb, const char *options, struct err *e)
+static int run_on_name(struct restore_target *t, const char *verb, const char *options,
+		       struct err *e)
 {
 	char text[512];
 	const char *texts[] = {text};
@@ -147,7 +149,7 @@ static int run_on_name(struct target *t, const char *verb, const char *options, 
 
 /* Drops everything in one request, so completely or not at all: virtual tables, views, then tables.
  * Without foreign keys, no rows are deleted first and no trigger runs. */
-static int drop_objects(struct target *t, const char *query, struct err *e)
+static int drop_objects(struct restore_target *t, const char *query, struct err *e)
 {
 	struct sql_result rows = {0};
 	struct buf body, script;
@@ -175,7 +177,7 @@ static int drop_objects(struct target *t, const char *query, struct err *e)
 	return rc;
 }
 
-int target_empty(struct target *t, struct err *e)
+int target_empty(struct restore_target *t, struct err *e)
 {
 	int rc;
 
@@ -192,7 +194,7 @@ int target_empty(struct target *t, struct err *e)
 	return rc;
 }
 
-int target_make(struct target *t, struct err *e)
+int target_make(struct restore_target *t, struct err *e)
 {
 	static const char *const first[] = {"PRAGMA user_version = 0"};
 	uint64_t end_ms = clock_mono_ms() + SEEN_MS;

@@ -15,7 +15,7 @@
 
 /* A database's place in the stream. */
 struct apply_position {
-	struct position position;
+	struct source_position position;
 	uint64_t parts;		/* changes read so far of the transaction after `position` */
 	uint64_t applied_parts; /* its changes that were applied before the stream was opened */
 	bool overrun;		/* changes beyond `until` were dropped, and must be read again */

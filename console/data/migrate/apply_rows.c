@@ -21,7 +21,7 @@ struct queued_change {
 	uint32_t at; /* in the queue's text: a name, or a key and SQL */
 	uint64_t databases;
 	union {
-		struct position position;
+		struct source_position position;
 		struct {
 			const struct relation *relation;
 			uint64_t part;

@@ -307,7 +307,7 @@ static int rename_late(struct schema_step *s, struct err *e)
 
 static int explain(const struct schema_step *s, struct err *e)
 {
-	struct position at = s->d->applied.position;
+	struct source_position at = s->d->applied.position;
 	struct slice sql = s->c->sql;
 	const struct err cause = *e;
 

@@ -80,8 +80,8 @@ int bookmark_write(struct remote *r, const char *database, const char *token,
 	return rc;
 }
 
-int bookmark_set_verified(struct remote *r, const char *database, struct position at,
-			  struct position own, struct err *e)
+int bookmark_set_verified(struct remote *r, const char *database, struct source_position at,
+			  struct source_position own, struct err *e)
 {
 	return remote_run(
 		r, e,
@@ -100,7 +100,7 @@ void bookmark_put_applied(const char *token, const struct applied_position *a, s
 		      a->parts, a->fingerprint, token);
 }
 
-struct position_text bookmark_position_text(struct position p)
+struct position_text bookmark_position_text(struct source_position p)
 {
 	struct position_text t;
 

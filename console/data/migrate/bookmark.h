@@ -12,7 +12,7 @@ enum migration_phase { MIGRATION_NONE, MIGRATION_COPYING, MIGRATION_COPIED, MIGR
 
 /* How far the source's log is applied. */
 struct applied_position {
-	struct position position;
+	struct source_position position;
 	uint64_t parts; /* this database's changes of the next transaction that are applied too */
 	/* Not 0: the next change is a schema change that may already have been made. This is the
 	 * object's fingerprint from before it (apply_schema.h). */
@@ -24,9 +24,10 @@ struct bookmark {
 	char source[MIGRATION_IDENTITY_SIZE];
 	char target[MIGRATION_IDENTITY_SIZE]; /* at the cutover; a restored copy has another */
 	struct applied_position applied;
-	struct position verified;     /* where both sides were last equal; all zero: nowhere */
-	struct position verified_own; /* a server's own log at that time, if it is the target */
-	struct position opened;	      /* the end of the target's own log at the cutover */
+	struct source_position verified; /* where both sides were last equal; all zero: nowhere */
+	struct source_position
+		verified_own;	       /* a server's own log at that time, if it is the target */
+	struct source_position opened; /* the end of the target's own log at the cutover */
 	uint64_t round; /* counts the migrations of the database, in both directions */
 	/* Tokens of claim.h. */
 	char owner[MIGRATION_TOKEN_SIZE], waiter[MIGRATION_TOKEN_SIZE],
@@ -42,8 +43,8 @@ int bookmark_create(struct remote *r, const char *database, struct err *e);
 int bookmark_write(struct remote *r, const char *database, const char *token,
 		   const struct bookmark *b, struct err *e);
 /* Needs no claim, since a comparison ends long after the follower has gone on. */
-int bookmark_set_verified(struct remote *r, const char *database, struct position at,
-			  struct position own, struct err *e);
+int bookmark_set_verified(struct remote *r, const char *database, struct source_position at,
+			  struct source_position own, struct err *e);
 
 /* Appends an UPDATE for the selected database. It matches a row only if `token` is the owner's;
  * otherwise its transaction must not commit. */
@@ -53,6 +54,6 @@ void bookmark_put_applied(const char *token, const struct applied_position *a, s
 struct position_text {
 	char text[64];
 };
-struct position_text bookmark_position_text(struct position p);
+struct position_text bookmark_position_text(struct source_position p);
 
 #endif

@@ -53,7 +53,7 @@ struct source_change {
 
 	/* COMMIT: a bit for each database that has now reached `position`. */
 	uint64_t databases;
-	struct position position;
+	struct source_position position;
 	uint64_t time_us; /* of the commit, by the source's clock; 0: not known */
 };
 

@@ -113,7 +113,7 @@ static int read_options(const struct cli *cli, bool exports, struct move_options
 	return 0;
 }
 
-static int read_skipped(const struct cli *cli, struct position *ret_position, struct err *e)
+static int read_skipped(const struct cli *cli, struct source_position *ret_position, struct err *e)
 {
 	const char *text = cli_text(cli, "skip-schema-change");
 	char more;

@@ -18,13 +18,13 @@
 /* A place between two transactions of a source's log. In a binary log it is the number of a file
  * and the offset of the next event. In the cluster, `file` is 0 and `offset` the last entry before
  * it in the database's group. All zero: the source has no log. */
-struct position {
+struct source_position {
 	uint64_t file, offset;
 	/* Tells this file from one that has got its number later, as after RESET MASTER. */
 	uint64_t stamp;
 };
 
-static inline int position_compare(struct position a, struct position b)
+static inline int position_compare(struct source_position a, struct source_position b)
 {
 	if (a.file != b.file)
 		return a.file < b.file ? -1 : 1;
@@ -33,7 +33,7 @@ static inline int position_compare(struct position a, struct position b)
 
 /* One for each database of a migration. */
 struct positions {
-	struct position of[MIGRATION_DATABASES_MAX];
+	struct source_position of[MIGRATION_DATABASES_MAX];
 };
 
 struct migration {
@@ -43,7 +43,7 @@ struct migration {
 	bool follows, copies_users, copies_settings;
 	/* The position before a schema change that is skipped, because the operator has made it in
 	 * the target; or all zero. */
-	struct position skipped;
+	struct source_position skipped;
 	/* This process's token, with which it claims the right to write (claim.h). */
 	char token[MIGRATION_TOKEN_SIZE];
 	struct progress *progress;

@@ -163,7 +163,7 @@ static int settle(struct move *v, struct err *e)
 /* For --force: takes what the source can still give. */
 static int salvage(struct move *v, struct err *e)
 {
-	const struct position nowhere = {0};
+	const struct source_position nowhere = {0};
 
 	if (move_acquire(v, e))
 		return e->code;

@@ -12,12 +12,12 @@ static int stop_at_schema_change(void *ctx, const struct source_change *c, struc
 }
 
 /* Reads the transaction after the position. ERR_EXISTS: it is a schema change. */
-static int find_schema_change(struct move *v, struct position skipped, struct err *e)
+static int find_schema_change(struct move *v, struct source_position skipped, struct err *e)
 {
 	struct migration m = v->m;
 	struct positions at, to;
 
-	m.skipped = (struct position){0};
+	m.skipped = (struct source_position){0};
 	if (changes_of(m.source)->end(&m, &v->source, &at, e))
 		return e->code;
 	to = at;
@@ -38,7 +38,7 @@ static int find_schema_change(struct move *v, struct position skipped, struct er
 
 static int check_skipped(struct move *v, struct err *e)
 {
-	const struct position p = v->m.skipped;
+	const struct source_position p = v->m.skipped;
 
 	if (!v->source.link.connection || move_count(v, MIGRATION_NONE) == v->m.databases_n)
 		return err_set(e, ERR_INVALID,

@@ -118,7 +118,7 @@ static int with_source(struct cli *cli, int (*run)(struct cli *cli, struct queue
 	return code == EXIT_DONE && damaged ? EXIT_DEGRADED : code;
 }
 
-static void time_cell(struct table *t, uint64_t time_us)
+static void time_cell(struct output_table *t, uint64_t time_us)
 {
 	char text[CLOCK_TEXT_BYTES];
 
@@ -174,7 +174,7 @@ static void print_queues(const struct cli *cli, const json_t *queues)
 		{"oldest", "OLDEST", ALIGN_LEFT},
 		{"error", "ERROR", ALIGN_LEFT},
 	};
-	struct table *t = table_new(columns, sizeof columns / sizeof *columns);
+	struct output_table *t = table_new(columns, sizeof columns / sizeof *columns);
 
 	for (size_t i = 0; i < json_array_size(queues); i++) {
 		const json_t *q = json_array_get(queues, i);
@@ -254,7 +254,7 @@ static void put_json(struct buf *b, const struct queue_contents *c)
 	buf_put_text(b, "}\n");
 }
 
-static void row_cell(struct table *t, struct buf *b, const struct row_change *change,
+static void row_cell(struct output_table *t, struct buf *b, const struct row_change *change,
 		     const struct rd *row)
 {
 	if (row)
@@ -274,7 +274,7 @@ static void print_changes(const struct cli *cli, const struct queue_contents *c,
 		{"before", "BEFORE", ALIGN_LEFT},
 		{"after", "AFTER", ALIGN_LEFT},
 	};
-	struct table *out = table_new(columns, sizeof columns / sizeof *columns);
+	struct output_table *out = table_new(columns, sizeof columns / sizeof *columns);
 	struct rd r = rd_of(buf_slice(&c->transactions));
 
 	for (struct queued t; queued_next(&r, &t);) {

@@ -21,7 +21,7 @@ static int print_ranges(const struct cli *cli, const json_t *ranges, struct err 
 		{"ended", "GAP AFTER IT", ALIGN_LEFT},
 		{"not_compared", "NOT COMPARED", ALIGN_RIGHT},
 	};
-	struct table *t = table_new(columns, sizeof columns / sizeof columns[0]);
+	struct output_table *t = table_new(columns, sizeof columns / sizeof columns[0]);
 
 	if (!t)
 		return err_set(e, ERR_NOMEM, "no memory for the list");

@@ -20,7 +20,7 @@ static void print_hint(const struct restore_plan *p)
 {
 	enum conf_control control = p->cli->conf->nodes[0].control;
 	struct err ignored;
-	struct target t;
+	struct restore_target t;
 	struct stat st;
 	off_t bytes = 0;
 

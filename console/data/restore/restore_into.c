@@ -249,7 +249,7 @@ static void print_table(const struct into *i)
 	};
 	struct cli *cli = i->o->cli;
 	bool brief = cli->output == OUTPUT_TABLE && !i->written;
-	struct table *t = table_new(columns, brief ? 4 : 6);
+	struct output_table *t = table_new(columns, brief ? 4 : 6);
 
 	for (size_t k = 0; t && k < i->m.tables_n; k++) {
 		const struct copy_rows_table *at = &i->m.tables[k];
@@ -422,7 +422,7 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 {
 	struct into i = {.o = o};
 	char *names[COMMAND_GIVEN_MAX + 1];
-	struct target target;
+	struct restore_target target;
 	sqlite3 *db = NULL;
 	int rc = db_open_read(o->path, &db, e);
 

@@ -149,7 +149,7 @@ static int check_user_shards(const struct restore_item *r, bool copies_rows, str
 
 int restore_item_confirm(struct restore_item *r)
 {
-	const struct target *t = &r->target;
+	const struct restore_target *t = &r->target;
 	struct err e = {0};
 
 	if (r->installed)
@@ -157,7 +157,7 @@ int restore_item_confirm(struct restore_item *r)
 	if (check_readable(r, &e))
 		return cli_fail(r->cli, &e);
 	if (r->parent) { /* a user shard: restoring its parent creates it anew */
-		r->target = (struct target){
+		r->target = (struct restore_target){
 			.client = r->cli->client, .namespace = r->namespace, .exists = true};
 		return EXIT_DONE;
 	}

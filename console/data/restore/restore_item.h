@@ -31,7 +31,7 @@ struct restore_item {
 	/* Private: */
 	char shard[SQL_NAMESPACE_MAX];
 	struct contents contents;
-	struct target target;
+	struct restore_target target;
 	struct progress progress;
 	struct restore_result result;
 	uint64_t begin_us;

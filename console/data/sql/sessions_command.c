@@ -32,7 +32,7 @@ static const struct column transaction_columns[] = {
 	"group_concat(blocker) AS blocked_by FROM system.lock_waits GROUP BY waiter) " \
 	"ON waiter = id ORDER BY age_ms DESC"
 
-static void put_row(struct table *t, const json_t *s)
+static void put_row(struct output_table *t, const json_t *s)
 {
 	bool runs = json_is_integer(json_object_get(s, "running_ms"));
 
@@ -52,7 +52,7 @@ static void put_row(struct table *t, const json_t *s)
 static void print_transactions(const struct cli *cli, const json_t *rows)
 {
 	size_t n = sizeof transaction_columns / sizeof transaction_columns[0];
-	struct table *t = table_new(transaction_columns, n);
+	struct output_table *t = table_new(transaction_columns, n);
 
 	if (!t)
 		return;
@@ -161,7 +161,7 @@ static int list(struct cli *cli)
 		output_json(stdout, all);
 		return rc ? EXIT_UNREACHABLE : EXIT_DONE;
 	}
-	struct table *t = table_new(columns, sizeof columns / sizeof columns[0]);
+	struct output_table *t = table_new(columns, sizeof columns / sizeof columns[0]);
 	for (size_t i = 0; t && i < json_array_size(all); i++)
 		put_row(t, json_array_get(all, i));
 	if (t)

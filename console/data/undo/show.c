@@ -88,7 +88,8 @@ static void put_row(struct buf *b, const struct undo_row *row)
 
 /* --- tables --- */
 
-static void add_values(struct table *table, const json_t *values, enum output form, struct buf *b)
+static void add_values(struct output_table *table, const json_t *values, enum output form,
+		       struct buf *b)
 {
 	buf_clear(b);
 	if (form == OUTPUT_TSV)
@@ -101,7 +102,7 @@ static void add_values(struct table *table, const json_t *values, enum output fo
 	table_cell(table, TINT_PLAIN, "%.*s%s", (int)n, buf_str(b), n < b->len ? "..." : "");
 }
 
-static int add_row(struct table *table, const struct undo_row *row, bool with_reason,
+static int add_row(struct output_table *table, const struct undo_row *row, bool with_reason,
 		   enum output form, struct buf *b, struct err *e)
 {
 	put_row(b, row);
@@ -133,7 +134,7 @@ static int print_rows(struct undo *u, FILE *f, enum output form, unsigned states
 
 	if (!n)
 		return 0;
-	struct table *table = table_new(columns, 5u + with_reason);
+	struct output_table *table = table_new(columns, 5u + with_reason);
 	if (!table)
 		return err_set(e, ERR_NOMEM, "no memory to show rows");
 	while (!rc && table_rows(table) < limit &&

@@ -30,7 +30,7 @@ struct undo_walk undo_walk_of(const struct undo *u, const struct change_line *l,
 			      l->part > 1 ? UINT32_MAX : u->statements, table);
 }
 
-struct reading {
+struct undo_scan {
 	struct undo *u;
 	change_take_line *take;
 	void *ctx;
@@ -39,7 +39,7 @@ struct reading {
 
 static int take_line(void *ctx, const struct change_line *l, struct err *e)
 {
-	struct reading *r = ctx;
+	struct undo_scan *r = ctx;
 
 	r->u->statements = (l->tx == r->tx ? r->u->statements : 0) + !l->record;
 	r->tx = l->tx;
@@ -69,7 +69,7 @@ static int add_history(struct undo *u, const struct log_entry *entry, struct err
 
 static int read_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
-	struct reading *r = ctx;
+	struct undo_scan *r = ctx;
 
 	if (!r->u->commits)
 		progress_tell(&r->u->progress, "reading the log: entry %" PRIu64, entry->index);
@@ -82,7 +82,7 @@ static int read_entry(void *ctx, const struct log_entry *entry, struct err *e)
 int undo_read_log(struct undo *u, uint64_t first, uint64_t last, change_take_line *take, void *ctx,
 		  struct err *e)
 {
-	struct reading r = {.u = u, .take = take, .ctx = ctx};
+	struct undo_scan r = {.u = u, .take = take, .ctx = ctx};
 
 	return full_log_read(&u->log, first, last, read_entry, &r, e);
 }

@@ -62,9 +62,9 @@ static int user_list(struct cli *cli)
 		json_array_append_new(list, user_row(json_array_get(rows, i), keyed));
 	if (cli->output == OUTPUT_JSON)
 		output_json(stdout, json_incref(list));
-	struct table *t = cli->output == OUTPUT_JSON
-				  ? NULL
-				  : table_new(columns, sizeof columns / sizeof columns[0]);
+	struct output_table *t = cli->output == OUTPUT_JSON
+					 ? NULL
+					 : table_new(columns, sizeof columns / sizeof columns[0]);
 	for (size_t i = 0; t && i < json_array_size(list); i++) {
 		const json_t *u = json_array_get(list, i);
 		bool password = json_is_true(json_object_get(u, "password"));

@@ -44,7 +44,7 @@ static const char *found(const struct digest_node *row)
 	return row->differs ? "DIFFERS" : "same";
 }
 
-static void add_rows(struct table *t, const struct digest_group *g)
+static void add_rows(struct output_table *t, const struct digest_group *g)
 {
 	for (uint32_t i = 0; i < g->n; i++) {
 		const struct digest_node *row = &g->nodes[i];
@@ -136,7 +136,7 @@ static void explain_missing(struct digest_node *row)
 			 row->node->name);
 }
 
-static int verify_group(struct cli *cli, uint32_t group, struct table *t, struct verdict *v,
+static int verify_group(struct cli *cli, uint32_t group, struct output_table *t, struct verdict *v,
 			struct err *e)
 {
 	const struct conf_node *nodes[CONF_NODES_MAX];
@@ -167,7 +167,7 @@ static int verify_group(struct cli *cli, uint32_t group, struct table *t, struct
 	return rc;
 }
 
-static void print_verdict(struct cli *cli, const struct verdict *v, const struct table *t)
+static void print_verdict(struct cli *cli, const struct verdict *v, const struct output_table *t)
 {
 	if (cli->output == OUTPUT_JSON) {
 		output_json(stdout, json_pack("{s:b,s:O}", "ok", !v->differs, "groups", v->groups));
@@ -195,7 +195,7 @@ static int run_verify(struct cli *cli)
 	};
 	struct verdict v = {.groups = json_array()};
 	json_t *list;
-	struct table *t = table_new(columns, 5);
+	struct output_table *t = table_new(columns, 5);
 	struct err e = {0};
 	int rc = 0;
 

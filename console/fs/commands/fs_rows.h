@@ -16,7 +16,7 @@ struct fs_rows {
 	const struct cli *cli;
 	const struct column *columns;
 	size_t columns_n;
-	struct table *table; /* NULL: JSON */
+	struct output_table *table; /* NULL: JSON */
 	size_t n;
 };
 

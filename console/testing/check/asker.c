@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-int asker_new(struct asker **ret_asker, struct hub *hub, const struct conf_node *const *nodes,
+int asker_new(struct check_asker **ret_asker, struct hub *hub, const struct conf_node *const *nodes,
 	      uint32_t n, uint32_t first, uint32_t timeout_ms, struct err *e)
 {
 	struct client_node addresses[CONF_NODES_MAX];
 	struct client_options o = {.hub = hub, .nodes = addresses, .nodes_n = n};
-	struct asker *a = calloc(1, sizeof *a);
+	struct check_asker *a = calloc(1, sizeof *a);
 
 	if (!a)
 		return err_set(e, ERR_NOMEM, "no memory for a client");
@@ -33,7 +33,7 @@ int asker_new(struct asker **ret_asker, struct hub *hub, const struct conf_node 
 	return 0;
 }
 
-void asker_free(struct asker *a)
+void asker_free(struct check_asker *a)
 {
 	if (!a)
 		return;
@@ -45,7 +45,7 @@ void asker_free(struct asker *a)
 }
 
 /* The answer points into a->body. */
-static int ask(struct asker *a, struct client_request *r, struct sql_answer *ret_answer,
+static int ask(struct check_asker *a, struct client_request *r, struct sql_answer *ret_answer,
 	       struct err *e)
 {
 	bool interrupted = false;
@@ -58,7 +58,7 @@ static int ask(struct asker *a, struct client_request *r, struct sql_answer *ret
 	return interrupted ? err_set(e, ERR_REFUSED, "interrupted") : rc;
 }
 
-int asker_write(struct asker *a, const char *sql, struct err *e)
+int asker_write(struct check_asker *a, const char *sql, struct err *e)
 {
 	struct client_statement st = {.text = slice_str(sql)};
 	struct client_request r = {.statements = &st, .statements_n = 1};
@@ -81,8 +81,8 @@ static size_t put_value(const struct value *v, char *ret_text, size_t size)
 	}
 }
 
-int asker_read(struct asker *a, const struct conf_node *node, enum sql_level level, const char *sql,
-	       char *ret_text, size_t size, struct err *e)
+int asker_read(struct check_asker *a, const struct conf_node *node, enum sql_level level,
+	       const char *sql, char *ret_text, size_t size, struct err *e)
 {
 	struct client_statement st = {.text = slice_str(sql)};
 	struct client_request r = {.mode = SQL_READ,
@@ -104,7 +104,7 @@ int asker_read(struct asker *a, const struct conf_node *node, enum sql_level lev
 	return 0;
 }
 
-int asker_step(struct asker *a, enum sql_step step, const char *sql, struct err *e)
+int asker_step(struct check_asker *a, enum sql_step step, const char *sql, struct err *e)
 {
 	struct client_statement st = {.text = slice_str(sql ? sql : "")};
 	struct client_request r = {.step = step, .statements = &st, .statements_n = sql ? 1 : 0};

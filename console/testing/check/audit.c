@@ -8,7 +8,7 @@
 #include <xxhash.h>
 
 /* The progress of the audit for one client. */
-struct position {
+struct audit_position {
 	uint64_t next; /* the number that must come next */
 	size_t doubt;  /* the first doubtful transaction that may still come */
 };
@@ -16,7 +16,7 @@ struct position {
 struct audit {
 	const struct feeder_client *const *clients;
 	uint32_t clients_n;
-	struct position *positions;
+	struct audit_position *positions;
 	uint64_t index; /* of the last entry */
 	uint64_t id;	/* of the last row */
 	uint64_t rows;
@@ -60,7 +60,7 @@ void audit_free(struct audit *a)
 static bool pass_doubts(struct audit *a, uint32_t client, uint64_t n)
 {
 	const struct feeder_client *c = a->clients[client];
-	struct position *at = &a->positions[client];
+	struct audit_position *at = &a->positions[client];
 
 	while (at->doubt < c->doubts_n && c->doubts[at->doubt].last < at->next)
 		at->doubt++;
@@ -81,7 +81,7 @@ static int audit_row(struct audit *a, int64_t id, int64_t client, int64_t n, str
 			       "entry %" PRIu64 " holds row %" PRId64 " of client %" PRId64
 			       ", which was never sent",
 			       a->index, n, client);
-	struct position *at = &a->positions[client];
+	struct audit_position *at = &a->positions[client];
 	if ((uint64_t)n < at->next)
 		return err_set(e, ERR_CORRUPT,
 			       "entry %" PRIu64 " holds row %" PRId64 " of client %" PRId64

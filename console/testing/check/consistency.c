@@ -159,7 +159,7 @@ int consistency_begin(struct consistency *c, struct err *e)
 static int remove_namespace(struct consistency *c, struct err *e)
 {
 	char sql[SQL_NAMESPACE_MAX + 40];
-	struct asker *a = NULL;
+	struct check_asker *a = NULL;
 	int rc = asker_new(&a, c->cli->hub, c->nodes, c->nodes_n, 0, REMOVE_MS, e);
 
 	snprintf(sql, sizeof sql, "DROP NAMESPACE IF EXISTS %s", c->namespace);

@@ -30,9 +30,9 @@ struct consistency {
 	char namespace[SQL_NAMESPACE_MAX];
 	uint64_t namespace_id;
 	uint32_t group;
-	bool is_made;		    /* the namespace may exist */
-	struct asker *first, *last; /* clients of the first member and of the last one */
-	char detail[300];	    /* what the last step has seen */
+	bool is_made;			  /* the namespace may exist */
+	struct check_asker *first, *last; /* clients of the first member and of the last one */
+	char detail[300];		  /* what the last step has seen */
 };
 
 /* Finds the nodes, and says on stderr which are left out. ERR_NO_QUORUM, ERR_UNREACHABLE: the text

@@ -86,13 +86,13 @@ int feeder_note(struct feeder_client *c, uint64_t rows, bool doubtful, struct er
 	return 0;
 }
 
-struct batch {
+struct feeder_batch {
 	struct client_statement *statements;
 	struct value *values;
 	struct buf body;
 };
 
-static int batch_init(struct batch *b, uint32_t rows, struct err *e)
+static int batch_init(struct feeder_batch *b, uint32_t rows, struct err *e)
 {
 	b->statements = calloc(rows, sizeof *b->statements);
 	b->values = calloc(rows, 3 * sizeof *b->values);
@@ -100,14 +100,14 @@ static int batch_init(struct batch *b, uint32_t rows, struct err *e)
 	return b->statements && b->values ? 0 : err_set(e, ERR_NOMEM, "no memory for a batch");
 }
 
-static void batch_done(struct batch *b)
+static void batch_done(struct feeder_batch *b)
 {
 	free(b->statements);
 	free(b->values);
 	buf_done(&b->body);
 }
 
-static int send_batch(struct feeding *me, struct batch *b, uint32_t rows, struct err *e)
+static int send_batch(struct feeding *me, struct feeder_batch *b, uint32_t rows, struct err *e)
 {
 	static const char payload[] =
 		"the quick brown fox jumps over the lazy dog, again and again";
@@ -136,7 +136,7 @@ static bool worth_another_try(int rc)
 	       rc != ERR_INVALID && rc != ERR_LIMIT;
 }
 
-static int feed(struct feeding *me, struct batch *b)
+static int feed(struct feeding *me, struct feeder_batch *b)
 {
 	struct feeder *f = me->feeder;
 	uint64_t ok_ms = clock_mono_ms();
@@ -173,7 +173,7 @@ static int feed(struct feeding *me, struct batch *b)
 static void *feed_thread(void *arg)
 {
 	struct feeding *me = arg;
-	struct batch b = {0};
+	struct feeder_batch b = {0};
 	int rc = batch_init(&b, me->feeder->batch, &me->err);
 
 	if (!rc)

@@ -66,7 +66,7 @@ static void print_tsv(enum history_kind kind, const struct judgement *j)
 		{"failed", "", ALIGN_RIGHT},	 {"unknown", "", ALIGN_RIGHT},
 		{"anomaly", "", ALIGN_LEFT},	 {"summary", "", ALIGN_LEFT},
 	};
-	struct table *t = table_new(columns, sizeof columns / sizeof *columns);
+	struct output_table *t = table_new(columns, sizeof columns / sizeof *columns);
 
 	table_cell(t, TINT_PLAIN, "%s", history_kind_name(kind));
 	table_cell(t, TINT_PLAIN, "%s", verdict_name(j->verdict));

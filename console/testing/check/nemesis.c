@@ -107,14 +107,14 @@ static void tell(struct nemesis *n, const char *what, uint32_t nodes, const char
 
 /* --- finding the targets --- */
 
-struct target {
+struct nemesis_target {
 	uint32_t nodes;
 	char note[96]; /* " (n2 leads group 1)" */
 };
 
-static void find_target(struct nemesis *n, const struct plan_fault *f, struct target *ret)
+static void find_target(struct nemesis *n, const struct plan_fault *f, struct nemesis_target *ret)
 {
-	*ret = (struct target){.nodes = f->nodes};
+	*ret = (struct nemesis_target){.nodes = f->nodes};
 	if (!f->leader)
 		return;
 	uint32_t leader = cluster_ask_leader(&n->o.testbed->cli, f->group, ASK_MS);
@@ -149,8 +149,8 @@ static int inject(struct nemesis *n, const struct fault *f, uint32_t for_ms, uin
 	return rc;
 }
 
-static int inject_fault(struct nemesis *n, const struct plan_fault *f, const struct target *t,
-			struct err *e)
+static int inject_fault(struct nemesis *n, const struct plan_fault *f,
+			const struct nemesis_target *t, struct err *e)
 {
 	char names[64], what[100];
 	int rc = inject(n, &f->inject, f->for_ms, t->nodes, e);
@@ -186,7 +186,8 @@ static int retell_partition(struct nemesis *n, struct err *e)
 			      e);
 }
 
-static int cut(struct nemesis *n, const struct plan_fault *f, const struct target *t, struct err *e)
+static int cut(struct nemesis *n, const struct plan_fault *f, const struct nemesis_target *t,
+	       struct err *e)
 {
 	char shape[220];
 
@@ -251,7 +252,7 @@ static int signal_nodes(struct nemesis *n, uint32_t nodes, int number, struct er
 	return rc;
 }
 
-static int kill_nodes(struct nemesis *n, const struct plan_fault *f, const struct target *t,
+static int kill_nodes(struct nemesis *n, const struct plan_fault *f, const struct nemesis_target *t,
 		      uint32_t *ret_took, struct err *e)
 {
 	const struct fault no_sync = {.kind = FAULT_FSYNC_ERROR};
@@ -292,7 +293,8 @@ static int start_nodes(struct nemesis *n, uint32_t nodes, struct err *e)
 	return retell_partition(n, e);
 }
 
-static int pause_nodes(struct nemesis *n, const struct target *t, uint32_t *ret_took, struct err *e)
+static int pause_nodes(struct nemesis *n, const struct nemesis_target *t, uint32_t *ret_took,
+		       struct err *e)
 {
 	uint32_t nodes = t->nodes & ~n->down & ~n->paused;
 	char names[64];
@@ -321,7 +323,7 @@ static int resume_nodes(struct nemesis *n, uint32_t nodes, struct err *e)
 }
 
 /* Restarts the target's running nodes gracefully, one at a time, in order of id. */
-static int restart_nodes(struct nemesis *n, const struct target *t, struct err *e)
+static int restart_nodes(struct nemesis *n, const struct nemesis_target *t, struct err *e)
 {
 	uint32_t nodes = t->nodes & ~n->down & ~n->paused, from_ms = now_ms(n);
 	char names[64];
@@ -350,7 +352,7 @@ static int restart_nodes(struct nemesis *n, const struct target *t, struct err *
 static int begin_fault(struct nemesis *n, uint32_t i, struct err *e)
 {
 	const struct plan_fault *f = &n->o.plan->faults[i];
-	struct target t;
+	struct nemesis_target t;
 
 	find_target(n, f, &t);
 	switch (f->kind) {

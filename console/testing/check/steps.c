@@ -243,7 +243,7 @@ static int start_rest(struct check *c, struct err *e)
 	return start_and_elect(c, e);
 }
 
-static int read_at(struct asker *writer, const struct conf_node *reader, struct err *e)
+static int read_at(struct check_asker *writer, const struct conf_node *reader, struct err *e)
 {
 	char sql[100], count[24];
 
@@ -260,7 +260,7 @@ static int read_at(struct asker *writer, const struct conf_node *reader, struct 
 static int write_and_read(struct check *c, const struct conf_node *const *nodes, uint32_t writer,
 			  struct err *e)
 {
-	struct asker *a = NULL;
+	struct check_asker *a = NULL;
 	char sql[100];
 	int rc = asker_new(&a, c->testbed->cli.hub, nodes, c->nodes, writer, ASK_MS, e);
 

@@ -23,7 +23,7 @@
 
 enum statement_kind { SELECT, UPSERT, INSERT_IF_EMPTY };
 
-struct statement {
+struct txn_statement {
 	enum statement_kind kind;
 	uint32_t first, end; /* its steps; those of a SELECT have consecutive keys */
 	char sql[200];
@@ -37,7 +37,7 @@ struct txn_client {
 	bool autocommit;     /* the generated transaction is one statement, without BEGIN */
 	uint32_t must_see;   /* if that is a read: an acknowledged value of its list, or 0 */
 	bool must_roll_back; /* through a proxy: the last transaction may still be open */
-	struct statement statements[STATEMENTS_MAX];
+	struct txn_statement statements[STATEMENTS_MAX];
 	uint32_t statements_n;
 	struct history_micro steps[STEPS_MAX];
 	uint32_t steps_n;
@@ -99,10 +99,10 @@ __attribute__((format(printf, 3, 4))) static void
 add_statement(struct txn_client *c, enum statement_kind kind, const char *fmt, ...)
 {
 	uint32_t first = c->statements_n ? c->statements[c->statements_n - 1].end : 0;
-	struct statement *s = &c->statements[c->statements_n++];
+	struct txn_statement *s = &c->statements[c->statements_n++];
 	va_list ap;
 
-	*s = (struct statement){.kind = kind, .first = first, .end = c->steps_n};
+	*s = (struct txn_statement){.kind = kind, .first = first, .end = c->steps_n};
 	va_start(ap, fmt);
 	vsnprintf(s->sql, sizeof s->sql, fmt, ap);
 	va_end(ap);
@@ -308,7 +308,7 @@ static bool take_text(struct sql_result *rows, char *ret_text, size_t size)
 }
 
 /* Returns false if the row does not match the query, came before, or is not a list. */
-static bool take_list(struct txn_client *c, const struct statement *s, struct sql_result *rows)
+static bool take_list(struct txn_client *c, const struct txn_statement *s, struct sql_result *rows)
 {
 	char key[24], list[LIST_MAX * 12], *at = list;
 
@@ -325,7 +325,7 @@ static bool take_list(struct txn_client *c, const struct statement *s, struct sq
 }
 
 /* ERR_EXISTS: a conditional insert did nothing, so the recorded steps must not commit. */
-static int run_statement(struct txn_client *c, const struct statement *s, struct err *e)
+static int run_statement(struct txn_client *c, const struct txn_statement *s, struct err *e)
 {
 	struct sql_result rows;
 	char count[24];

@@ -140,7 +140,7 @@ static int run_add(struct cli *cli)
 
 /* --- list --- */
 
-static void put_where(struct table *t, const struct cluster_view *view, const json_t *fault)
+static void put_where(struct output_table *t, const struct cluster_view *view, const json_t *fault)
 {
 	const char *ways = json_field_text(fault, "direction");
 	const char *arrow = strcmp(ways, "in") == 0    ? "from "
@@ -155,7 +155,7 @@ static void put_where(struct table *t, const struct cluster_view *view, const js
 }
 
 /* Faults of the kernel have no count. */
-static void put_count(struct table *t, const json_t *count)
+static void put_count(struct output_table *t, const json_t *count)
 {
 	if (json_is_integer(count))
 		table_cell(t, TINT_PLAIN, "%lld", (long long)json_integer_value(count));
@@ -163,7 +163,7 @@ static void put_count(struct table *t, const json_t *count)
 		table_cell(t, TINT_DIM, "-");
 }
 
-static void list_row(struct table *t, const struct cluster_view *view, const char *node,
+static void list_row(struct output_table *t, const struct cluster_view *view, const char *node,
 		     const json_t *fault)
 {
 	const char *text = json_field_text(fault, "text");
@@ -196,7 +196,7 @@ static void print_list(struct cli *cli, const struct cluster_view *view, json_t 
 		{"count", "STRUCK", ALIGN_RIGHT}, {"lost", "LOST", ALIGN_RIGHT},
 		{"by", "BY", ALIGN_LEFT},
 	};
-	struct table *t = table_new(columns, sizeof columns / sizeof columns[0]);
+	struct output_table *t = table_new(columns, sizeof columns / sizeof columns[0]);
 	json_t *list = json_array();
 
 	for (uint32_t i = 0; i < view->n; i++) {

@@ -205,14 +205,14 @@ static int finish_faults(struct fault_spec *s, unsigned types, const struct faul
 
 /* --- targets --- */
 
-struct targets {
+struct fault_targets {
 	struct fault_spec *spec;
 	const struct cluster_view *view;
 	const struct fault_spec_options *o;
 	bool links, nodes; /* which kind of faults there are */
 };
 
-static int parse_side(const struct targets *t, const char *text, uint64_t *ret_nodes,
+static int parse_side(const struct fault_targets *t, const char *text, uint64_t *ret_nodes,
 		      unsigned *ret_when, struct err *e)
 {
 	const struct cluster_conf *conf = t->spec->conf;
@@ -233,7 +233,7 @@ static void add_span(struct fault_spec *s, uint64_t from, unsigned from_when, ui
 	s->spans[s->spans_n++] = (struct fault_span){from, to, from_when | to_when << 2};
 }
 
-static int parse_target(const struct targets *t, const char *word, struct err *e)
+static int parse_target(const struct fault_targets *t, const char *word, struct err *e)
 {
 	uint64_t a, b = partition_all(t->spec->conf->nodes_n);
 	unsigned a_when, b_when = 0;
@@ -272,7 +272,7 @@ static bool names_role(int argc, char *const *argv)
 }
 
 /* When no word names a fault: returns the first non-target word, probably a misspelt fault. */
-static const char *misspelt(const struct targets *t, int argc, char *const *argv)
+static const char *misspelt(const struct fault_targets *t, int argc, char *const *argv)
 {
 	uint64_t nodes;
 
@@ -289,7 +289,7 @@ int fault_spec_parse(struct fault_spec *ret, const struct cluster_conf *conf,
 		     const struct fault_spec_options *o, struct err *e)
 {
 	int targets = count_targets(argc, argv), at = targets, rc = 0;
-	struct targets t = {.spec = ret, .view = view, .o = o};
+	struct fault_targets t = {.spec = ret, .view = view, .o = o};
 	unsigned types = 0;
 
 	*ret = (struct fault_spec){.conf = conf};

@@ -9,17 +9,17 @@
 #define REQUEST_BYTES_MAX 8192
 
 /* Calls to the cluster's nodes, by position. */
-struct telling {
+struct node_calls {
 	uint32_t n;
 	uint64_t leave_out;
 	struct cluster_call calls[CONF_NODES_MAX];
 	struct buf bodies[CONF_NODES_MAX];
 };
 
-static int telling_new(struct telling **ret_telling, const struct cluster_conf *conf,
+static int telling_new(struct node_calls **ret_telling, const struct cluster_conf *conf,
 		       uint64_t leave_out, struct err *e)
 {
-	struct telling *t = calloc(1, sizeof *t);
+	struct node_calls *t = calloc(1, sizeof *t);
 
 	if (!t)
 		return err_set(e, ERR_NOMEM, "no memory for the request");
@@ -33,7 +33,7 @@ static int telling_new(struct telling **ret_telling, const struct cluster_conf *
 	return 0;
 }
 
-static void telling_free(struct telling *t)
+static void telling_free(struct node_calls *t)
 {
 	for (uint32_t i = 0; i < t->n; i++) {
 		buf_done(&t->bodies[i]);
@@ -56,7 +56,7 @@ static int exit_code(int code)
 }
 
 /* Sends all requests, and fills in the outcomes of those that failed. */
-static int send_all(struct cli *cli, struct telling *t, uint32_t timeout_ms, const char *verb,
+static int send_all(struct cli *cli, struct node_calls *t, uint32_t timeout_ms, const char *verb,
 		    const char *did, struct outcomes *o, struct err *e)
 {
 	struct cluster_call calls[CONF_NODES_MAX];
@@ -149,7 +149,7 @@ int fault_tell_partition(struct cli *cli, const struct partition *p, uint64_t le
 			 uint64_t for_ms, uint32_t timeout_ms, struct outcomes *ret_outcomes,
 			 struct err *e)
 {
-	struct telling *t;
+	struct node_calls *t;
 	int rc = telling_new(&t, cli->conf, leave_out, e);
 
 	if (rc)
@@ -177,7 +177,7 @@ int fault_tell_add(struct cli *cli, const struct fault_spec *s, uint32_t timeout
 		   struct outcomes *ret_outcomes, struct err *e)
 {
 	struct fault_request *r = calloc(1, sizeof *r);
-	struct telling *t = NULL;
+	struct node_calls *t = NULL;
 	uint32_t rows = 0;
 	int rc = r ? telling_new(&t, cli->conf, 0, e)
 		   : err_set(e, ERR_NOMEM, "no memory for the request");
@@ -212,7 +212,7 @@ int fault_tell_add(struct cli *cli, const struct fault_spec *s, uint32_t timeout
 int fault_tell_heal(struct cli *cli, const struct node_set *set, uint64_t leave_out,
 		    uint32_t timeout_ms, struct outcomes *ret_outcomes, struct err *e)
 {
-	struct telling *t;
+	struct node_calls *t;
 	int rc = telling_new(&t, cli->conf, leave_out, e);
 
 	if (rc)

@@ -19,7 +19,7 @@ static const char *const actions[] = {"fault",	 "heal",     "kill",  "partition"
 				      "restart", "resume",   "sql",   "start",	   "stop",
 				      "stress",	 "transfer", "verify"};
 
-struct reading {
+struct schedule_reading {
 	struct schedule *s;
 	FILE *f;
 	const char *name;
@@ -35,9 +35,10 @@ const char *schedule_verb_name(enum schedule_verb verb)
 	return verbs[verb];
 }
 
-static void wrong(struct reading *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+static void wrong(struct schedule_reading *r, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
 
-static void wrong(struct reading *r, const char *fmt, ...)
+static void wrong(struct schedule_reading *r, const char *fmt, ...)
 {
 	char text[400];
 	va_list ap;
@@ -72,7 +73,7 @@ static size_t place_of(const char *word, const char *const *words, size_t n)
 
 /* Checks the command's words by its own rules, so that errors are found before anything is
  * broken. */
-static void check_command(struct reading *r, const char *text)
+static void check_command(struct schedule_reading *r, const char *text)
 {
 	size_t n = sizeof actions / sizeof actions[0];
 	char line[CONF_LINE_MAX + 2], *words[SCHEDULE_WORDS_MAX], known[200];
@@ -91,7 +92,7 @@ static void check_command(struct reading *r, const char *text)
 }
 
 /* Parses "another-leader within 10s". */
-static void read_expectation(struct reading *r, struct schedule_step *step)
+static void read_expectation(struct schedule_reading *r, struct schedule_step *step)
 {
 	char line[CONF_LINE_MAX + 2], *words[3], known[200];
 
@@ -109,7 +110,7 @@ static void read_expectation(struct reading *r, struct schedule_step *step)
 	step->state = (enum schedule_state)state;
 }
 
-static void begin_section(struct reading *r, const char *section)
+static void begin_section(struct schedule_reading *r, const char *section)
 {
 	uint64_t at_ms;
 
@@ -125,7 +126,7 @@ static void begin_section(struct reading *r, const char *section)
 	r->at_ms = at_ms;
 }
 
-static void take_step(struct reading *r, const char *key, const char *value)
+static void take_step(struct schedule_reading *r, const char *key, const char *value)
 {
 	size_t n = sizeof verbs / sizeof verbs[0], verb = place_of(key, verbs, n);
 	struct schedule *s = r->s;
@@ -150,7 +151,7 @@ static void take_step(struct reading *r, const char *key, const char *value)
 
 static int on_key(void *user, const char *section, const char *key, const char *value)
 {
-	struct reading *r = user;
+	struct schedule_reading *r = user;
 
 	if (r->rc)
 		return 1;
@@ -171,7 +172,7 @@ static int on_key(void *user, const char *section, const char *key, const char *
  * one. */
 static char *next_line(char *ret_line, int size, void *stream)
 {
-	struct reading *r = stream;
+	struct schedule_reading *r = stream;
 	const char *refused = NULL;
 
 	assert(size >= CONF_LINE_MAX + 2);
@@ -191,7 +192,7 @@ static char *next_line(char *ret_line, int size, void *stream)
 int schedule_parse(struct schedule **ret_schedule, FILE *f, const char *name, struct err *e)
 {
 	struct schedule *s = calloc(1, sizeof *s);
-	struct reading r = {.s = s, .f = f, .name = name, .e = e};
+	struct schedule_reading r = {.s = s, .f = f, .name = name, .e = e};
 
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory to read %s", name);

@@ -100,7 +100,7 @@ static int find_unseen(struct append_check *a, struct err *e)
 static bool has_unseen(const struct append_check *a, uint32_t op, uint32_t key)
 {
 	for (uint32_t i = a->unseen_from[key]; i && i <= a->unseen_n; i++) {
-		const struct append *unseen = &a->lists.appends[a->unseen[i - 1]];
+		const struct list_append *unseen = &a->lists.appends[a->unseen[i - 1]];
 		if (unseen->key != key)
 			break;
 		if (unseen->op == op)
@@ -124,7 +124,7 @@ static int before_unseen(struct append_check *a, uint32_t op, uint32_t node, uin
 	}
 	/* A transaction does not come before itself. */
 	for (uint32_t i = a->unseen_from[key]; i <= a->unseen_n && !rc; i++) {
-		const struct append *unseen = &a->lists.appends[a->unseen[i - 1]];
+		const struct list_append *unseen = &a->lists.appends[a->unseen[i - 1]];
 		if (unseen->key != key)
 			break;
 		edge.to = unseen->op;
@@ -149,7 +149,7 @@ static int add_orders(struct append_check *a, struct err *e)
 		const uint32_t *order = lists_elements(l, longest);
 		edge.from = lists_find(l, key, order[0])->op;
 		for (uint32_t i = 1; i < longest->count && !rc; i++) {
-			const struct append *next = lists_find(l, key, order[i]);
+			const struct list_append *next = lists_find(l, key, order[i]);
 			edge.to = node_of(a->c->h, next->op, next->step);
 			edge.value = order[i];
 			if (next->op != edge.from)
@@ -160,7 +160,7 @@ static int add_orders(struct append_check *a, struct err *e)
 			rc = before_unseen(a, edge.from, edge.from, key, EDGE_WW, e);
 	}
 	for (uint32_t i = 0; i < a->unseen_n && !rc; i++) {
-		const struct append *unseen = &l->appends[a->unseen[i]];
+		const struct list_append *unseen = &l->appends[a->unseen[i]];
 		rc = graph_add(&a->graph,
 			       &(struct edge){a->stand_in[unseen->key], unseen->op, unseen->key,
 					      unseen->value, EDGE_PASS},

@@ -12,17 +12,17 @@ struct range {
 };
 
 /* The search tries taking from `taken` (the current choice) to `most` changes of one group. */
-struct frame {
+struct search_frame {
 	int64_t taken, most;
 };
 
-struct search {
+struct explain_search {
 	struct explain_change *groups;
 	size_t groups_n;
 	uint32_t places;
 	int64_t *left;	      /* the remaining difference of each place */
 	struct range *ranges; /* [group][2]: what later groups can change at its places */
-	struct frame *frames;
+	struct search_frame *frames;
 	struct seen failed; /* states (group, left) that are known to have no solution */
 	uint64_t *steps_left;
 };
@@ -87,7 +87,7 @@ void explain_range(const struct explain_change *changes, size_t n, uint32_t plac
 
 /* Works from the last group to the first. Returns false if the difference of some place cannot be
  * reached at all. */
-static bool set_ranges(struct search *s, struct range *of_place)
+static bool set_ranges(struct explain_search *s, struct range *of_place)
 {
 	for (size_t g = s->groups_n; g-- > 0;) {
 		const struct explain_change *c = &s->groups[g];
@@ -113,7 +113,7 @@ static int64_t floor_div(int64_t a, int64_t b)
 
 /* Limits how many changes of the group can be chosen, so that the later groups can still make up
  * the remaining difference `left` of the place. */
-static void narrow(int64_t left, struct range behind, int64_t amount, struct frame *f)
+static void narrow(int64_t left, struct range behind, int64_t amount, struct search_frame *f)
 {
 	/* left - k * amount must be within `behind`. */
 	int64_t low = left - behind.high, high = left - behind.low;
@@ -131,14 +131,14 @@ static void narrow(int64_t left, struct range behind, int64_t amount, struct fra
 		f->most = most;
 }
 
-static struct seen_hash state_hash(const struct search *s, size_t g)
+static struct seen_hash state_hash(const struct explain_search *s, size_t g)
 {
 	XXH128_hash_t hash = XXH3_128bits_withSeed(s->left, s->places * sizeof *s->left, g + 1);
 
 	return (struct seen_hash){hash.low64, hash.high64};
 }
 
-static void take(struct search *s, size_t g, int64_t number)
+static void take(struct explain_search *s, size_t g, int64_t number)
 {
 	const struct explain_change *c = &s->groups[g];
 
@@ -148,12 +148,12 @@ static void take(struct search *s, size_t g, int64_t number)
 }
 
 /* Sets up the choices for group g in the current state. Returns false if there are none. */
-static bool enter(struct search *s, size_t g)
+static bool enter(struct explain_search *s, size_t g)
 {
 	const struct explain_change *c = &s->groups[g];
-	struct frame *f = &s->frames[g];
+	struct search_frame *f = &s->frames[g];
 
-	*f = (struct frame){0, c->number};
+	*f = (struct search_frame){0, c->number};
 	narrow(s->left[c->to], s->ranges[2 * g], c->amount, f);
 	if (c->from != EXPLAIN_NOWHERE)
 		narrow(s->left[c->from], s->ranges[2 * g + 1], -c->amount, f);
@@ -161,7 +161,7 @@ static bool enter(struct search *s, size_t g)
 }
 
 /* After the last group every difference is exactly 0, because no later group could change it. */
-static enum explained search(struct search *s)
+static enum explained search(struct explain_search *s)
 {
 	size_t g = 0;
 
@@ -197,7 +197,7 @@ int explain(struct explain_change *changes, size_t n, const int64_t *difference,
 	    uint64_t *steps_left, uint64_t memory_bytes, enum explained *ret_explained,
 	    struct err *e)
 {
-	struct search s = {.groups = changes, .places = places, .steps_left = steps_left};
+	struct explain_search s = {.groups = changes, .places = places, .steps_left = steps_left};
 	struct range *of_place = calloc(places, sizeof *of_place);
 	int rc = 0;
 

@@ -16,7 +16,7 @@ static uint32_t slot_of(const struct lists *l, uint32_t key, uint32_t value)
 	return at;
 }
 
-struct append *lists_find(const struct lists *l, uint32_t key, uint32_t value)
+struct list_append *lists_find(const struct lists *l, uint32_t key, uint32_t value)
 {
 	uint32_t slot = l->slots[slot_of(l, key, value)];
 
@@ -24,7 +24,7 @@ struct append *lists_find(const struct lists *l, uint32_t key, uint32_t value)
 }
 
 /* Marks the transaction's earlier appends to the key as not its last. */
-static void not_last(struct lists *l, const struct append *a)
+static void not_last(struct lists *l, const struct list_append *a)
 {
 	for (uint32_t i = l->appends_n; i-- > 0 && l->appends[i].op == a->op;) {
 		if (l->appends[i].key == a->key)
@@ -43,11 +43,11 @@ static int take_appends(struct lists *l, struct err *e)
 			const struct micro *m = &h->micros[o->first + step];
 			if (!m->append)
 				continue;
-			struct append a = {.key = m->key,
-					   .value = m->value,
-					   .op = op,
-					   .step = step,
-					   .last = true};
+			struct list_append a = {.key = m->key,
+						.value = m->value,
+						.op = op,
+						.step = step,
+						.last = true};
 			uint32_t at = slot_of(l, m->key, m->value);
 			if (l->slots[at])
 				return err_set(e, ERR_INVALID,
@@ -96,7 +96,7 @@ void lists_done(struct lists *l)
 /* --- one read --- */
 
 static bool wrong(struct lists *l, const char *anomaly, uint32_t reader, const struct micro *m,
-		  uint32_t value, const char *why, const struct append *a)
+		  uint32_t value, const char *why, const struct list_append *a)
 {
 	struct checker *c = l->c;
 	const struct operation *o = &c->h->operations[reader];
@@ -116,7 +116,7 @@ static bool check_elements(struct lists *l, uint32_t reader, const struct micro 
 	const uint32_t *elements = lists_elements(l, m);
 
 	for (uint32_t i = 0; i < m->count; i++) {
-		struct append *a = lists_find(l, m->key, elements[i]);
+		struct list_append *a = lists_find(l, m->key, elements[i]);
 		if (!a)
 			return wrong(l, "invented", reader, m, elements[i],
 				     "which was never appended", NULL);
@@ -142,7 +142,7 @@ static bool check_duplicates(struct lists *l, uint32_t reader, const struct micr
 	const uint32_t *elements = lists_elements(l, m);
 
 	for (uint32_t i = 0; i < m->count; i++) {
-		const struct append *a = lists_find(l, m->key, elements[i]);
+		const struct list_append *a = lists_find(l, m->key, elements[i]);
 		size_t number = (size_t)(a - l->appends);
 		if (seen[number] == round)
 			return wrong(l, "duplicate elements", reader, m, elements[i], "twice", a);

@@ -10,7 +10,7 @@
 
 #include "console/testing/history/checker.h"
 
-struct append {
+struct list_append {
 	uint32_t key, value;
 	uint32_t op;
 	uint32_t step;
@@ -20,7 +20,7 @@ struct append {
 
 struct lists {
 	struct checker *c;
-	struct append *appends; /* in order of operation, then of step */
+	struct list_append *appends; /* in order of operation, then of step */
 	uint32_t appends_n;
 	uint32_t *slots; /* append + 1, by hash of (key, value) */
 	uint32_t slots_mask;
@@ -36,7 +36,7 @@ int lists_init(struct lists *l, struct checker *c, struct err *e);
 void lists_done(struct lists *l);
 
 /* Finds the append of a value to a key; NULL: there was none. */
-struct append *lists_find(const struct lists *l, uint32_t key, uint32_t value);
+struct list_append *lists_find(const struct lists *l, uint32_t key, uint32_t value);
 
 /* Returns the elements of a read. */
 static inline const uint32_t *lists_elements(const struct lists *l, const struct micro *m)

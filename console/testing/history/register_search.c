@@ -20,12 +20,12 @@ struct entry {
 	uint32_t prev, next;
 };
 
-struct item {
+struct search_item {
 	const struct register_op *op;
 	uint64_t begins, ends;	  /* twice the event; plus or minus one for derived times */
 	uint32_t value, expected; /* renumbered: 0 to values_n - 1 */
 	bool optional;
-	bool plain; /* see `plain` in struct search */
+	bool plain; /* see `plain` in struct register_search */
 	bool idle;  /* a write that was done, but whose value no operation read or expected */
 };
 
@@ -40,8 +40,8 @@ struct taken {
 	bool dropped; /* it was left out, not done */
 };
 
-struct search {
-	struct item *items;
+struct register_search {
+	struct search_item *items;
 	uint32_t n;
 	uint32_t must_left;
 	struct entry *list;
@@ -70,13 +70,13 @@ struct search {
 
 /* --- setting up --- */
 
-static bool writes(const struct item *i)
+static bool writes(const struct search_item *i)
 {
 	return i->op->kind == REGISTER_WRITE || i->op->kind == REGISTER_CAS;
 }
 
 /* Whether the operation requires a certain value, and which. */
-static bool wants(const struct item *i, uint32_t *ret_value)
+static bool wants(const struct search_item *i, uint32_t *ret_value)
 {
 	*ret_value = i->op->kind == REGISTER_READ ? i->value : i->expected;
 	return i->op->kind == REGISTER_READ || i->op->kind == REGISTER_CAS;
@@ -89,7 +89,7 @@ static int compare_u32(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static uint32_t renumber(const struct search *s, uint32_t value)
+static uint32_t renumber(const struct register_search *s, uint32_t value)
 {
 	const uint32_t *at = bsearch(&value, s->values, s->values_n, sizeof value, compare_u32);
 
@@ -97,7 +97,7 @@ static uint32_t renumber(const struct search *s, uint32_t value)
 	return (uint32_t)(at - s->values);
 }
 
-static void renumber_all(struct search *s, const struct register_op *ops, uint32_t initial)
+static void renumber_all(struct register_search *s, const struct register_op *ops, uint32_t initial)
 {
 	uint32_t n = 0, kept = 0;
 
@@ -114,7 +114,7 @@ static void renumber_all(struct search *s, const struct register_op *ops, uint32
 	s->values_n = kept;
 	s->value = renumber(s, initial);
 	for (uint32_t i = 0; i < s->n; i++) {
-		s->items[i] = (struct item){
+		s->items[i] = (struct search_item){
 			.op = &ops[i],
 			.begins = 2 * (uint64_t)ops[i].invoked,
 			.ends = ops[i].optional ? NO_TIME : 2 * (uint64_t)ops[i].completed,
@@ -133,20 +133,20 @@ struct sight {
 };
 
 /* Whether an operation of unknown outcome can never matter; it then ends before it begins. */
-static bool is_left_out(const struct item *item)
+static bool is_left_out(const struct search_item *item)
 {
 	return item->optional && item->ends <= item->begins;
 }
 
 /* Returns the end of the last operation that found a value other than the expected one. */
-static uint64_t look_around(const struct search *s, struct sight *sights)
+static uint64_t look_around(const struct register_search *s, struct sight *sights)
 {
 	uint64_t last_other = 0;
 
 	for (uint32_t v = 0; v < s->values_n; v++)
 		sights[v] = (struct sight){.first = NO_TIME};
 	for (uint32_t i = 0; i < s->n; i++) {
-		const struct item *item = &s->items[i];
+		const struct search_item *item = &s->items[i];
 		uint32_t v;
 		if (writes(item))
 			sights[item->value].writers++;
@@ -167,13 +167,13 @@ static uint64_t look_around(const struct search *s, struct sight *sights)
 /* Sets the end of operations with unknown outcome to the first time at which they cannot matter any
  * more. An earlier end of one operation may allow an earlier end of those that need its value, so
  * this must be repeated. Returns whether to do so. */
-static bool bound_optional(struct search *s, struct sight *sights)
+static bool bound_optional(struct register_search *s, struct sight *sights)
 {
 	uint64_t last_other = look_around(s, sights);
 	bool again = false;
 
 	for (uint32_t i = 0; i < s->n; i++) {
-		struct item *item = &s->items[i];
+		struct search_item *item = &s->items[i];
 		const struct sight *sight = &sights[item->value];
 		uint64_t last = sight->last > last_other ? sight->last : last_other,
 			 ends = last == NO_TIME ? NO_TIME : last + 1;
@@ -194,26 +194,26 @@ static bool bound_optional(struct search *s, struct sight *sights)
 	return again;
 }
 
-struct moment {
+struct timed_entry {
 	uint64_t time;
 	uint32_t entry;
 };
 
 static int compare_moments(const void *a, const void *b)
 {
-	const struct moment *x = a, *y = b;
+	const struct timed_entry *x = a, *y = b;
 
 	if (x->time != y->time)
 		return x->time < y->time ? -1 : 1;
 	return (x->entry > y->entry) - (x->entry < y->entry);
 }
 
-static void link_all(struct search *s, struct moment *moments)
+static void link_all(struct register_search *s, struct timed_entry *moments)
 {
 	uint32_t n = 0, last = HEAD;
 
 	for (uint32_t i = 0; i < s->n; i++) {
-		const struct item *item = &s->items[i];
+		const struct search_item *item = &s->items[i];
 		uint32_t v;
 		if (is_left_out(item))
 			continue;
@@ -221,8 +221,8 @@ static void link_all(struct search *s, struct moment *moments)
 			s->plain[s->plain_n++] = i;
 			continue;
 		}
-		moments[n++] = (struct moment){item->begins, 2 * i + 1};
-		moments[n++] = (struct moment){item->ends, 2 * i + 2};
+		moments[n++] = (struct timed_entry){item->begins, 2 * i + 1};
+		moments[n++] = (struct timed_entry){item->ends, 2 * i + 2};
 		s->must_left += !item->optional;
 		if (writes(item))
 			s->writers[item->value]++;
@@ -247,7 +247,7 @@ static void link_all(struct search *s, struct moment *moments)
 
 /* Returns the next entry. Every entry is counted, because a choice takes more work if many
  * operations are open. */
-static uint32_t next_of(struct search *s, uint32_t entry)
+static uint32_t next_of(struct register_search *s, uint32_t entry)
 {
 	if (++s->entries == ENTRIES_A_STEP) {
 		s->entries = 0;
@@ -258,19 +258,19 @@ static uint32_t next_of(struct search *s, uint32_t entry)
 
 /* --- placing and removing operations --- */
 
-static void unlink_entry(struct search *s, uint32_t entry)
+static void unlink_entry(struct register_search *s, uint32_t entry)
 {
 	s->list[s->list[entry].prev].next = s->list[entry].next;
 	s->list[s->list[entry].next].prev = s->list[entry].prev;
 }
 
-static void link_entry(struct search *s, uint32_t entry)
+static void link_entry(struct register_search *s, uint32_t entry)
 {
 	s->list[s->list[entry].prev].next = entry;
 	s->list[s->list[entry].next].prev = entry;
 }
 
-static void count(struct search *s, const struct item *item, uint32_t by)
+static void count(struct register_search *s, const struct search_item *item, uint32_t by)
 {
 	uint32_t v;
 
@@ -285,9 +285,9 @@ static void count(struct search *s, const struct item *item, uint32_t by)
 	}
 }
 
-static void take(struct search *s, struct taken t)
+static void take(struct register_search *s, struct taken t)
 {
-	const struct item *item = &s->items[t.item];
+	const struct search_item *item = &s->items[t.item];
 
 	t.value = s->value;
 	if (item->plain) {
@@ -303,7 +303,7 @@ static void take(struct search *s, struct taken t)
 	s->stack[s->stack_n++] = t;
 }
 
-static struct taken give_back(struct search *s)
+static struct taken give_back(struct register_search *s)
 {
 	struct taken t = s->stack[--s->stack_n];
 
@@ -323,13 +323,13 @@ static struct taken give_back(struct search *s)
 
 /* Places the operations that need no choice. Stops at the first end of an operation that was not
  * placed, and returns its entry. */
-static uint32_t take_forced(struct search *s)
+static uint32_t take_forced(struct register_search *s)
 {
 	uint32_t entry = s->list[HEAD].next;
 
 	while (s->must_left) {
 		uint32_t i = (entry - 1) / 2;
-		const struct item *item = &s->items[i];
+		const struct search_item *item = &s->items[i];
 		if (entry % 2 == 0) {
 			if (!item->optional)
 				return entry;
@@ -354,7 +354,7 @@ static uint32_t take_forced(struct search *s)
 /* The urgent operation is the one that ends next, at `until`. Marks the values from which
  * operations that have begun can lead to the value that it needs. Returns false if none of these
  * operations is possible now, so that the search must go back. */
-static bool find_way(struct search *s, uint32_t until)
+static bool find_way(struct register_search *s, uint32_t until)
 {
 	uint32_t v;
 	bool more = true, open = false;
@@ -368,7 +368,7 @@ static bool find_way(struct search *s, uint32_t until)
 	while (more) {
 		more = false;
 		for (uint32_t at = s->list[HEAD].next; at != until; at = next_of(s, at)) {
-			const struct item *item = &s->items[(at - 1) / 2];
+			const struct search_item *item = &s->items[(at - 1) / 2];
 			if (!writes(item) || s->way[item->value] != s->round)
 				continue;
 			if (item->op->kind == REGISTER_WRITE || item->expected == s->value) {
@@ -382,7 +382,7 @@ static bool find_way(struct search *s, uint32_t until)
 	return open;
 }
 
-static enum rank rank_of(const struct search *s, uint32_t i, uint32_t urgent)
+static enum rank rank_of(const struct register_search *s, uint32_t i, uint32_t urgent)
 {
 	if (i == urgent)
 		return RANK_URGENT;
@@ -390,10 +390,10 @@ static enum rank rank_of(const struct search *s, uint32_t i, uint32_t urgent)
 }
 
 /* Whether an open operation needs the current value to change. */
-static bool is_in_the_way(struct search *s, uint32_t until)
+static bool is_in_the_way(struct register_search *s, uint32_t until)
 {
 	for (uint32_t entry = s->list[HEAD].next; entry != until; entry = next_of(s, entry)) {
-		const struct item *item = &s->items[(entry - 1) / 2];
+		const struct search_item *item = &s->items[(entry - 1) / 2];
 		if (item->op->kind == REGISTER_OTHER && item->expected == s->value)
 			return true;
 	}
@@ -402,9 +402,10 @@ static bool is_in_the_way(struct search *s, uint32_t until)
 
 /* Whether it is too early to write the item's value. This is so if not all operations that need the
  * value have begun before the urgent operation ends, and that one needs or writes another value. */
-static bool is_too_early(const struct search *s, const struct item *item, uint32_t until)
+static bool is_too_early(const struct register_search *s, const struct search_item *item,
+			 uint32_t until)
 {
-	const struct item *urgent = &s->items[(until - 1) / 2];
+	const struct search_item *urgent = &s->items[(until - 1) / 2];
 	uint32_t v;
 
 	if (s->needed[item->value] == 0 || s->writers[item->value] > 1 || item == urgent ||
@@ -414,7 +415,7 @@ static bool is_too_early(const struct search *s, const struct item *item, uint32
 	return s->last_needed[item->value] > urgent->ends;
 }
 
-static bool may_write(const struct search *s, const struct item *item)
+static bool may_write(const struct register_search *s, const struct search_item *item)
 {
 	uint32_t v, needed = s->needed[s->value], writers = s->writers[s->value];
 
@@ -428,7 +429,7 @@ static bool may_write(const struct search *s, const struct item *item)
 }
 
 /* Places the operation if that leads to a new configuration, and returns whether it did. */
-static bool try_one(struct search *s, struct taken t)
+static bool try_one(struct register_search *s, struct taken t)
 {
 	/* Values get numbers above those of all operations, so that the two cannot be confused. */
 	uint64_t value = (UINT64_C(1) << 32) + s->items[t.item].value;
@@ -444,7 +445,7 @@ static bool try_one(struct search *s, struct taken t)
 	return found == SEEN_NEW;
 }
 
-static bool take_plain(struct search *s, uint32_t until)
+static bool take_plain(struct register_search *s, uint32_t until)
 {
 	uint32_t i = s->plain_used < s->plain_n ? s->plain[s->plain_used] : 0;
 
@@ -454,12 +455,12 @@ static bool take_plain(struct search *s, uint32_t until)
 }
 
 /* Idle writes are interchangeable, so the one that ends first is placed first. */
-static const struct item *first_idle(struct search *s, uint32_t until)
+static const struct search_item *first_idle(struct register_search *s, uint32_t until)
 {
-	const struct item *first = NULL;
+	const struct search_item *first = NULL;
 
 	for (uint32_t at = s->list[HEAD].next; at != until; at = next_of(s, at)) {
-		const struct item *item = &s->items[(at - 1) / 2];
+		const struct search_item *item = &s->items[(at - 1) / 2];
 		if (item->idle && (!first || item->ends < first->ends))
 			first = item;
 	}
@@ -468,20 +469,20 @@ static const struct item *first_idle(struct search *s, uint32_t until)
 
 /* Places the next choice after (rank, entry) and before the end `until`. Returns false if there is
  * none. */
-static bool take_choice(struct search *s, enum rank rank, uint32_t entry, uint32_t until)
+static bool take_choice(struct register_search *s, enum rank rank, uint32_t entry, uint32_t until)
 {
 	uint32_t urgent = (until - 1) / 2;
 	/* A write that no operation reads is only useful to remove the current value, immediately
 	 * before an operation that requires this. */
 	bool in_the_way = is_in_the_way(s, until);
-	const struct item *idle = first_idle(s, until);
+	const struct search_item *idle = first_idle(s, until);
 
 	if (!find_way(s, until))
 		return false;
 	for (; rank < RANKS; rank++, entry = s->list[HEAD].next) {
 		for (; entry != until; entry = next_of(s, entry)) {
 			uint32_t i = (entry - 1) / 2;
-			const struct item *item = &s->items[i];
+			const struct search_item *item = &s->items[i];
 			if (!writes(item) || rank_of(s, i, urgent) != rank || !may_write(s, item) ||
 			    is_too_early(s, item, until) || (item->idle && item != idle))
 				continue;
@@ -496,7 +497,7 @@ static bool take_choice(struct search *s, enum rank rank, uint32_t entry, uint32
 }
 
 /* Goes back to the last real choice and takes the next one there. */
-static bool choose_again(struct search *s)
+static bool choose_again(struct register_search *s)
 {
 	while (s->stack_n && *s->steps_left && !s->full) {
 		struct taken t = give_back(s);
@@ -511,7 +512,7 @@ static bool choose_again(struct search *s)
 	return false;
 }
 
-static enum register_found search(struct search *s)
+static enum register_found search(struct register_search *s)
 {
 	for (;;) {
 		uint32_t until = take_forced(s);
@@ -527,11 +528,11 @@ static enum register_found search(struct search *s)
 	}
 }
 
-static int set_up(struct search *s, const struct register_op *ops, uint32_t initial,
+static int set_up(struct register_search *s, const struct register_op *ops, uint32_t initial,
 		  const struct register_bounds *bounds, struct err *e)
 {
 	size_t n = s->n;
-	struct moment *moments = calloc(2 * n + 1, sizeof *moments);
+	struct timed_entry *moments = calloc(2 * n + 1, sizeof *moments);
 	struct sight *sights = calloc(2 * n + 1, sizeof *sights);
 	bool ok;
 
@@ -564,7 +565,7 @@ int register_search(const struct register_op *ops, uint32_t n, uint32_t initial,
 		    const struct register_bounds *bounds, enum register_found *ret_found,
 		    uint32_t *ret_order, uint32_t *ret_order_n, struct err *e)
 {
-	struct search s = {.n = n};
+	struct register_search s = {.n = n};
 	int rc = set_up(&s, ops, initial, bounds, e);
 
 	if (!rc) {

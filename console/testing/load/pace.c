@@ -3,32 +3,32 @@
 #include <assert.h>
 #include <math.h>
 
-void pace_start(struct pace *p, double rate, uint64_t first_us)
+void pace_start(struct load_pace *p, double rate, uint64_t first_us)
 {
 	p->gap_us = rate > 0 ? 1e6 / fmin(fmax(rate, 1e-6), 1e9) : 0;
 	p->first_us = first_us;
 	atomic_store(&p->taken, 0);
 }
 
-static uint64_t slot_us(const struct pace *p, uint64_t slot)
+static uint64_t slot_us(const struct load_pace *p, uint64_t slot)
 {
 	return p->first_us + (uint64_t)((double)slot * p->gap_us);
 }
 
-static uint64_t slots_before(const struct pace *p, uint64_t us)
+static uint64_t slots_before(const struct load_pace *p, uint64_t us)
 {
 	if (!pace_limits(p) || us <= p->first_us)
 		return 0;
 	return (uint64_t)ceil((double)(us - p->first_us) / p->gap_us);
 }
 
-uint64_t pace_take(struct pace *p)
+uint64_t pace_take(struct load_pace *p)
 {
 	assert(pace_limits(p));
 	return slot_us(p, atomic_fetch_add_explicit(&p->taken, 1, memory_order_relaxed));
 }
 
-void pace_skip(struct pace *p, uint64_t until_us)
+void pace_skip(struct load_pace *p, uint64_t until_us)
 {
 	uint64_t taken = atomic_load(&p->taken), next = slots_before(p, until_us);
 
@@ -36,14 +36,14 @@ void pace_skip(struct pace *p, uint64_t until_us)
 		;
 }
 
-uint64_t pace_behind(const struct pace *p, uint64_t now_us)
+uint64_t pace_behind(const struct load_pace *p, uint64_t now_us)
 {
 	uint64_t taken = atomic_load(&p->taken), due = slots_before(p, now_us);
 
 	return due > taken ? due - taken : 0;
 }
 
-void pace_abandon(struct pace *p, uint64_t until_us, uint64_t now_us,
+void pace_abandon(struct load_pace *p, uint64_t until_us, uint64_t now_us,
 		  void (*each)(void *ctx, uint64_t waited_us, uint64_t n), void *ctx)
 {
 	uint64_t left = pace_behind(p, until_us < now_us ? until_us : now_us);

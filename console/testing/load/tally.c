@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void tally_init(struct tally *t)
+void tally_init(struct load_tally *t)
 {
 	memset(t, 0, sizeof *t);
 	pthread_mutex_init(&t->lock, NULL);
@@ -12,14 +12,14 @@ void tally_init(struct tally *t)
 		pthread_mutex_init(&t->stripes[i].lock, NULL);
 }
 
-void tally_done(struct tally *t)
+void tally_done(struct load_tally *t)
 {
 	for (int i = 0; i < TALLY_STRIPES; i++)
 		pthread_mutex_destroy(&t->stripes[i].lock);
 	pthread_mutex_destroy(&t->lock);
 }
 
-void tally_restart(struct tally *t, uint64_t now_us)
+void tally_restart(struct load_tally *t, uint64_t now_us)
 {
 	atomic_store(&t->last_ok_us, now_us);
 	atomic_store(&t->missed, 0);
@@ -52,7 +52,8 @@ static void add_latency(struct tally_stripe *s, uint64_t us, uint64_t n)
 	pthread_mutex_unlock(&s->lock);
 }
 
-void tally_add(struct tally *t, struct tally_caller *c, const struct tally_op *op, uint64_t now_us)
+void tally_add(struct load_tally *t, struct tally_caller *c, const struct tally_op *op,
+	       uint64_t now_us)
 {
 	if (op->again) {
 		add(&c->retries, 1);
@@ -76,13 +77,13 @@ void tally_add(struct tally *t, struct tally_caller *c, const struct tally_op *o
 
 void tally_missed(void *tally, uint64_t waited_us, uint64_t n)
 {
-	struct tally *t = tally;
+	struct load_tally *t = tally;
 
 	add_latency(&t->stripes[0], waited_us, n);
 	atomic_fetch_add(&t->missed, n);
 }
 
-void tally_error(struct tally *t, int code, struct slice text)
+void tally_error(struct load_tally *t, int code, struct slice text)
 {
 	size_t i = 0;
 
@@ -118,7 +119,7 @@ void tally_sum(const struct tally_caller *c, struct load_counts *counts)
 	counts->latency_us_sum += c->latency_us_sum;
 }
 
-void tally_latency(struct tally *t, struct hist *ret_hist)
+void tally_latency(struct load_tally *t, struct hist *ret_hist)
 {
 	hist_clear(ret_hist);
 	for (int i = 0; i < TALLY_STRIPES; i++) {
@@ -128,7 +129,7 @@ void tally_latency(struct tally *t, struct hist *ret_hist)
 	}
 }
 
-void tally_recent(struct tally *t, struct hist *all, struct hist *ret_recent)
+void tally_recent(struct load_tally *t, struct hist *all, struct hist *ret_recent)
 {
 	uint64_t max = 0;
 
@@ -164,7 +165,7 @@ static int by_count(const void *a, const void *b)
 	return x->count > y->count ? -1 : x->count < y->count;
 }
 
-size_t tally_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX])
+size_t tally_errors(struct load_tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX])
 {
 	pthread_mutex_lock(&t->lock);
 	size_t n = t->errors_n;
@@ -175,7 +176,7 @@ size_t tally_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MA
 	return n;
 }
 
-size_t tally_take_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX])
+size_t tally_take_errors(struct load_tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX])
 {
 	pthread_mutex_lock(&t->lock);
 	size_t n = t->errors_n;

@@ -50,7 +50,7 @@ struct tally_stripe {
 	uint64_t recent_max; /* since tally_recent */
 };
 
-struct tally {
+struct load_tally {
 	_Atomic uint64_t last_ok_us;
 	_Atomic uint64_t missed;
 	pthread_mutex_t lock; /* protects the errors */
@@ -69,27 +69,28 @@ struct tally_op {
 	uint64_t latency_us;
 };
 
-void tally_init(struct tally *t);
-void tally_done(struct tally *t);
+void tally_init(struct load_tally *t);
+void tally_done(struct load_tally *t);
 /* Latencies begin anew. Errors stay: they are those since tally_init. */
-void tally_restart(struct tally *t, uint64_t now_us);
+void tally_restart(struct load_tally *t, uint64_t now_us);
 void tally_caller_init(struct tally_caller *c, unsigned id);
 
-void tally_add(struct tally *t, struct tally_caller *c, const struct tally_op *op, uint64_t now_us);
+void tally_add(struct load_tally *t, struct tally_caller *c, const struct tally_op *op,
+	       uint64_t now_us);
 /* Operations that were planned and never started count in the latencies with the time they have
- * waited. `tally` is a struct tally: this is an `each` for pace_abandon. */
+ * waited. `tally` is a struct load_tally: this is an `each` for pace_abandon. */
 void tally_missed(void *tally, uint64_t waited_us, uint64_t n);
-void tally_error(struct tally *t, int code, struct slice text);
+void tally_error(struct load_tally *t, int code, struct slice text);
 
 /* Adds one caller's counters to the sums, also to ops. */
 void tally_sum(const struct tally_caller *c, struct load_counts *counts);
 /* Latencies in microseconds since tally_restart. */
-void tally_latency(struct tally *t, struct hist *ret_hist);
+void tally_latency(struct load_tally *t, struct hist *ret_hist);
 /* Latencies since the call before. `*all` must be empty at first and belongs to this function. */
-void tally_recent(struct tally *t, struct hist *all, struct hist *ret_recent);
+void tally_recent(struct load_tally *t, struct hist *all, struct hist *ret_recent);
 /* Returns the errors, the most frequent first, and their number. */
-size_t tally_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX]);
+size_t tally_errors(struct load_tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX]);
 /* Returns the errors since the call before, in any order, and forgets them. */
-size_t tally_take_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX]);
+size_t tally_take_errors(struct load_tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX]);
 
 #endif

@@ -210,14 +210,14 @@ void channel_start(struct channel *c, const struct client_request *r, client_don
 	pthread_mutex_unlock(&c->lock);
 }
 
-struct waiter {
+struct channel_waiter {
 	struct latch latch;
 	struct buf *body;
 };
 
 static void keep_answer(void *ctx, const struct sql_answer *answer)
 {
-	struct waiter *w = ctx;
+	struct channel_waiter *w = ctx;
 
 	buf_clear(w->body);
 	sql_answer_encode(w->body, answer);
@@ -227,7 +227,7 @@ static void keep_answer(void *ctx, const struct sql_answer *answer)
 int channel_wait(struct channel *c, const struct client_request *r, struct buf *ret_body,
 		 struct sql_answer *ret_answer, struct err *e)
 {
-	struct waiter w = {.latch = LATCH(1), .body = ret_body};
+	struct channel_waiter w = {.latch = LATCH(1), .body = ret_body};
 
 	channel_start(c, r, keep_answer, &w);
 	latch_wait(&w.latch);

@@ -26,7 +26,7 @@ struct unknown_write {
 	bool absent;  /* some row shows that it did not */
 };
 
-struct hot {
+struct hot_counts {
 	_Atomic uint64_t sent;
 	_Atomic uint64_t acknowledged;
 	uint64_t unknown;
@@ -37,7 +37,7 @@ struct ledger {
 	uint64_t keys_n;
 	uint32_t hot_n;
 	struct versions *keys; /* number of the last acknowledged write; 0: none */
-	struct hot *hot;
+	struct hot_counts *hot;
 	pthread_mutex_t lock; /* protects the unknown writes */
 	struct unknown_row *rows;
 	size_t rows_n;

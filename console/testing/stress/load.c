@@ -142,7 +142,7 @@ void load_free(struct load *l)
 	free(l);
 }
 
-void load_park(struct load *l, struct worker *w, uint64_t due_us)
+void load_park(struct load *l, struct stress_worker *w, uint64_t due_us)
 {
 	pthread_mutex_lock(&l->lock);
 	w->parked = true;
@@ -192,10 +192,10 @@ size_t load_errors(struct load *l, struct load_error ret_errors[LOAD_ERRORS_MAX]
 
 /* Removes the next parked worker that is due from the list, or any at the end of the run. Call it
  * with the lock held. *from: where to continue the search. */
-static struct worker *unpark(struct load *l, uint32_t *from, uint64_t now_us)
+static struct stress_worker *unpark(struct load *l, uint32_t *from, uint64_t now_us)
 {
 	for (; *from < l->o.workers; (*from)++) {
-		struct worker *w = &l->workers[*from];
+		struct stress_worker *w = &l->workers[*from];
 		if (w->parked && (w->due_us <= now_us || l->ends_us <= now_us)) {
 			w->parked = false;
 			l->parked_n--;
@@ -214,7 +214,7 @@ static void *pace(void *arg)
 	while (l->active > 0) {
 		uint64_t now_us = clock_mono_us();
 		uint32_t from = 0;
-		struct worker *w;
+		struct stress_worker *w;
 
 		while (l->parked_n > 0 && (w = unpark(l, &from, now_us))) {
 			pthread_mutex_unlock(&l->lock);
@@ -231,7 +231,7 @@ static void *pace(void *arg)
 static void reset_counters(struct load *l)
 {
 	for (uint32_t i = 0; i < l->o.workers; i++) {
-		struct worker *w = &l->workers[i];
+		struct stress_worker *w = &l->workers[i];
 		tally_caller_init(&w->tally, w->id);
 		w->slot_us = 0;
 		w->parked = false;

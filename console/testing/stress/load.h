@@ -100,8 +100,8 @@ int load_drop_tables(struct load *l, struct err *e);
 uint64_t load_keys(const struct load *l); /* after rounding up */
 
 /* For the workers. */
-struct worker;
-void load_park(struct load *l, struct worker *w, uint64_t due_us);
+struct stress_worker;
+void load_park(struct load *l, struct stress_worker *w, uint64_t due_us);
 void load_worker_ended(struct load *l);
 void load_violation(struct load *l, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 

@@ -15,7 +15,7 @@
 
 /* Repeats a request until it is acknowledged or has certainly failed, at most until deadline_ms.
  * The request must be safe to run twice. */
-static int insist(struct worker *w, const struct client_request *r, uint64_t deadline_ms,
+static int insist(struct stress_worker *w, const struct client_request *r, uint64_t deadline_ms,
 		  struct buf *body, struct sql_answer *ret_answer, struct err *e)
 {
 	for (;;) {
@@ -133,7 +133,7 @@ int load_drop_tables(struct load *l, struct err *e)
 /* A worker's write of unknown outcome might still take effect. After a later write of the same
  * worker has been done, this is impossible, because older sequence numbers of a client are no
  * longer executed. */
-static int settle(struct worker *w, uint64_t deadline_ms, struct err *e)
+static int settle(struct stress_worker *w, uint64_t deadline_ms, struct err *e)
 {
 	int rc = 0;
 

@@ -46,7 +46,7 @@ bool load_value_holds(uint64_t key, uint32_t n, struct slice found, uint32_t siz
 	return equal;
 }
 
-int worker_init(struct worker *w, struct load *l, uint32_t id, struct err *e)
+int worker_init(struct stress_worker *w, struct load *l, uint32_t id, struct err *e)
 {
 	w->load = l;
 	tally_caller_init(&w->tally, id);
@@ -57,7 +57,7 @@ int worker_init(struct worker *w, struct load *l, uint32_t id, struct err *e)
 	return caller_new(&w->caller, l->o.client, e);
 }
 
-void worker_done(struct worker *w)
+void worker_done(struct stress_worker *w)
 {
 	caller_free(w->caller);
 	channel_free(w->channel);
@@ -67,7 +67,7 @@ void worker_done(struct worker *w)
 	free(w->bytes);
 }
 
-int worker_reserve(struct worker *w, uint32_t batch, struct err *e)
+int worker_reserve(struct stress_worker *w, uint32_t batch, struct err *e)
 {
 	if (w->room >= batch)
 		return 0;
@@ -86,7 +86,7 @@ int worker_reserve(struct worker *w, uint32_t batch, struct err *e)
 	return 0;
 }
 
-static uint64_t choose_key(struct worker *w)
+static uint64_t choose_key(struct stress_worker *w)
 {
 	struct load *l = w->load;
 	uint64_t position;
@@ -98,7 +98,7 @@ static uint64_t choose_key(struct worker *w)
 	return position * l->o.workers + w->id;
 }
 
-uint32_t worker_compose(struct worker *w, uint32_t rows, int64_t hot)
+uint32_t worker_compose(struct stress_worker *w, uint32_t rows, int64_t hot)
 {
 	struct load *l = w->load;
 	uint32_t n = atomic_load(&w->n) + 1, size = l->o.value_bytes, at = 0;
@@ -129,7 +129,7 @@ uint32_t worker_compose(struct worker *w, uint32_t rows, int64_t hot)
 	return at;
 }
 
-void worker_request(const struct worker *w, uint32_t statements_n, enum sql_mode mode,
+void worker_request(const struct stress_worker *w, uint32_t statements_n, enum sql_mode mode,
 		    struct client_request *ret_request)
 {
 	*ret_request = (struct client_request){
@@ -143,14 +143,14 @@ void worker_request(const struct worker *w, uint32_t statements_n, enum sql_mode
 	};
 }
 
-int worker_wait(struct worker *w, const struct client_request *r, struct buf *ret_body,
+int worker_wait(struct stress_worker *w, const struct client_request *r, struct buf *ret_body,
 		struct sql_answer *ret_answer, struct err *e)
 {
 	return w->channel ? channel_wait(w->channel, r, ret_body, ret_answer, e)
 			  : client_wait(w->caller, r, ret_body, ret_answer, e);
 }
 
-static uint32_t compose_read(struct worker *w)
+static uint32_t compose_read(struct stress_worker *w)
 {
 	struct load *l = w->load;
 	bool linearizable = l->mix.level == SQL_LINEARIZABLE;
@@ -177,7 +177,7 @@ static uint32_t compose_read(struct worker *w)
 	return 1;
 }
 
-static uint32_t compose(struct worker *w, enum sql_mode *ret_mode)
+static uint32_t compose(struct stress_worker *w, enum sql_mode *ret_mode)
 {
 	struct load *l = w->load;
 	uint32_t rows = l->mix.batch;
@@ -201,7 +201,7 @@ static uint32_t compose(struct worker *w, enum sql_mode *ret_mode)
 	return worker_compose(w, rows, hot);
 }
 
-static void check_read_hot(struct worker *w, int64_t count)
+static void check_read_hot(struct stress_worker *w, int64_t count)
 {
 	uint64_t most = ledger_hot_sent(w->load->ledger, (uint32_t)w->read_key);
 
@@ -217,10 +217,10 @@ static void check_read_hot(struct worker *w, int64_t count)
 			       w->read_key, count, most);
 }
 
-static void check_read_key(struct worker *w, int64_t n, const struct value *value)
+static void check_read_key(struct stress_worker *w, int64_t n, const struct value *value)
 {
 	struct load *l = w->load;
-	const struct worker *owner = &l->workers[w->read_key % l->o.workers];
+	const struct stress_worker *owner = &l->workers[w->read_key % l->o.workers];
 
 	if (n < 0 || (uint64_t)n < w->read_least)
 		load_violation(l,
@@ -240,7 +240,7 @@ static void check_read_key(struct worker *w, int64_t n, const struct value *valu
 }
 
 /* Checks a row (n, value) or (count). No row counts as 0. */
-static void check_read(struct worker *w, const struct sql_answer *answer)
+static void check_read(struct stress_worker *w, const struct sql_answer *answer)
 {
 	struct sql_result r;
 	struct value first = value_int(0), second = value_null();
@@ -264,7 +264,7 @@ static void check_read(struct worker *w, const struct sql_answer *answer)
 		check_read_key(w, first.i, &second);
 }
 
-void worker_settle_write(struct worker *w, int status)
+void worker_settle_write(struct stress_worker *w, int status)
 {
 	struct ledger *ledger = w->load->ledger;
 	struct err e = {0};
@@ -284,7 +284,7 @@ void worker_settle_write(struct worker *w, int status)
 	}
 }
 
-static void count(struct worker *w, int status, uint64_t now_us)
+static void count(struct stress_worker *w, int status, uint64_t now_us)
 {
 	struct tally_op op = {.status = status, .reading = w->reading};
 
@@ -296,13 +296,13 @@ static void count(struct worker *w, int status, uint64_t now_us)
 }
 
 /* Marks the keys of a fill request that was not acknowledged to be written again. */
-static void fill_again(struct worker *w, int status)
+static void fill_again(struct stress_worker *w, int status)
 {
 	if (w->load->filling && status)
 		w->position -= w->write.keys_n;
 }
 
-static void finish(struct worker *w, int status, struct slice message, uint64_t now_us)
+static void finish(struct stress_worker *w, int status, struct slice message, uint64_t now_us)
 {
 	count(w, status, now_us);
 	if (!w->reading)
@@ -318,7 +318,7 @@ static void finish(struct worker *w, int status, struct slice message, uint64_t 
 
 static void on_done(void *ctx, const struct sql_answer *answer)
 {
-	struct worker *w = ctx;
+	struct stress_worker *w = ctx;
 	uint64_t now_us = clock_mono_us();
 
 	if (w->reading && answer->status == 0)
@@ -334,7 +334,7 @@ static void on_done(void *ctx, const struct sql_answer *answer)
 
 /* Returns false if it is not this worker's turn yet; the worker is then parked. A request counts as
  * started when its turn came, so that a delay caused by slow requests is part of its latency. */
-static bool take_turn(struct worker *w, uint64_t now_us)
+static bool take_turn(struct stress_worker *w, uint64_t now_us)
 {
 	struct load *l = w->load;
 
@@ -354,7 +354,7 @@ static bool take_turn(struct worker *w, uint64_t now_us)
 }
 
 /* A worker that holds a slot from before the end still uses it. */
-static bool is_over(const struct worker *w, uint64_t now_us)
+static bool is_over(const struct stress_worker *w, uint64_t now_us)
 {
 	struct load *l = w->load;
 
@@ -362,7 +362,7 @@ static bool is_over(const struct worker *w, uint64_t now_us)
 	       (l->filling && w->position >= l->keys_each);
 }
 
-void worker_step(struct worker *w)
+void worker_step(struct stress_worker *w)
 {
 	struct load *l = w->load;
 	struct client_request request;

@@ -10,7 +10,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-struct worker {
+struct stress_worker {
 	struct load *load;
 	uint32_t id;
 	struct caller *caller; /* one of these two is NULL */
@@ -48,13 +48,13 @@ struct load {
 		sql_scan_hot[128];
 	uint64_t keys_each; /* number of keys of each worker */
 	struct ledger *ledger;
-	struct worker *workers;
+	struct stress_worker *workers;
 	uint32_t workers_made;
 	/* The current run: */
 	struct load_mix mix;
 	bool filling;
-	struct pace pace;
-	struct tally tally;
+	struct load_pace pace;
+	struct load_tally tally;
 	uint64_t started_us;
 	_Atomic uint64_t ends_us;   /* no request is planned from then on */
 	_Atomic uint64_t asking_us; /* start of the first request since the last success; 0: none */
@@ -68,24 +68,24 @@ struct load {
 	struct violations violations;
 };
 
-int worker_init(struct worker *w, struct load *l, uint32_t id, struct err *e);
-void worker_done(struct worker *w);
+int worker_init(struct stress_worker *w, struct load *l, uint32_t id, struct err *e);
+void worker_done(struct stress_worker *w);
 /* Makes room for writes of `batch` rows. */
-int worker_reserve(struct worker *w, uint32_t batch, struct err *e);
+int worker_reserve(struct stress_worker *w, uint32_t batch, struct err *e);
 
 /* Starts the worker's next request, parks it, or ends it. May be called on any thread. */
-void worker_step(struct worker *w);
+void worker_step(struct stress_worker *w);
 
 /* Prepares a write of `rows` keys (and of a hot one, if hot >= 0) in w->write and w->statements.
  * Returns the number of statements. */
-uint32_t worker_compose(struct worker *w, uint32_t rows, int64_t hot);
-void worker_request(const struct worker *w, uint32_t statements_n, enum sql_mode mode,
+uint32_t worker_compose(struct stress_worker *w, uint32_t rows, int64_t hot);
+void worker_request(const struct stress_worker *w, uint32_t statements_n, enum sql_mode mode,
 		    struct client_request *ret_request);
 /* Like client_wait, over the worker's protocol. */
-int worker_wait(struct worker *w, const struct client_request *r, struct buf *ret_body,
+int worker_wait(struct stress_worker *w, const struct client_request *r, struct buf *ret_body,
 		struct sql_answer *ret_answer, struct err *e);
 /* Records the outcome of w->write in the ledger. */
-void worker_settle_write(struct worker *w, int status);
+void worker_settle_write(struct stress_worker *w, int status);
 
 /* Generates the value of a key's n-th write, `size` bytes. */
 void load_value(uint64_t key, uint32_t n, uint8_t *ret_bytes, uint32_t size);

@@ -21,7 +21,7 @@ const char *event_kind_name(enum event_kind kind)
 	return names[kind];
 }
 
-void events_add(struct model *m, const struct event *what, const char *fmt, ...)
+void events_add(struct model *m, const struct model_event *what, const char *fmt, ...)
 {
 	char text[TEXT_MAX];
 	va_list ap;
@@ -30,7 +30,7 @@ void events_add(struct model *m, const struct event *what, const char *fmt, ...)
 	vsnprintf(text, sizeof text, fmt, ap);
 	va_end(ap);
 	size_t size = strlen(text) + 1;
-	struct event *event = malloc(sizeof *event + size);
+	struct model_event *event = malloc(sizeof *event + size);
 	if (!event)
 		return;
 	*event = *what;
@@ -44,7 +44,7 @@ size_t model_events(const struct model *m)
 	return m->events.n;
 }
 
-const struct event *model_event(const struct model *m, size_t i)
+const struct model_event *model_event(const struct model *m, size_t i)
 {
 	return ring_item(&m->events, i);
 }
@@ -57,7 +57,7 @@ size_t model_events_until(const struct model *m, uint64_t at_us)
 /* --- processes --- */
 
 static void tell_up(struct model *m, const struct track *t, const struct sample *before,
-		    struct event *what)
+		    struct model_event *what)
 {
 	const char *how = before->state == NODE_PAUSED			       ? "resumed"
 			  : before->state != NODE_DOWN && before->groups_n > 0 ? "responds again"
@@ -68,7 +68,7 @@ static void tell_up(struct model *m, const struct track *t, const struct sample 
 }
 
 static void tell_away(struct model *m, const struct track *t, const struct sample *now,
-		      struct event *what)
+		      struct model_event *what)
 {
 	static const enum event_kind kinds[] = {
 		[NODE_DOWN] = EVENT_DOWN,
@@ -85,7 +85,7 @@ static void tell_away(struct model *m, const struct track *t, const struct sampl
 static void compare_state(struct model *m, struct track *t, const struct sample *before,
 			  const struct sample *now)
 {
-	struct event what = {.node = t->node.id, .group = -1};
+	struct model_event what = {.node = t->node.id, .group = -1};
 	bool missed = t->missed;
 
 	t->missed = false;
@@ -113,7 +113,7 @@ static void compare_group(struct model *m, const struct track *t, const struct g
 {
 	struct group_told *told = &m->told[now->group];
 	uint32_t leader = now->role == ROLE_LEADER ? t->node.id : now->leader;
-	struct event what = {.node = leader, .group = now->group, .term = now->term};
+	struct model_event what = {.node = leader, .group = now->group, .term = now->term};
 	char label[32];
 
 	if (now->role == ROLE_REPLICA || now->role == ROLE_NONE)
@@ -154,7 +154,7 @@ static void compare_snapshot(struct model *m, struct track *t, const struct grou
 			     bool first)
 {
 	uint64_t *newest = &t->snapshots[now->group];
-	struct event what = {.kind = EVENT_SNAPSHOT, .node = t->node.id, .group = now->group};
+	struct model_event what = {.kind = EVENT_SNAPSHOT, .node = t->node.id, .group = now->group};
 	char label[32];
 
 	if (now->snapshot <= *newest)
@@ -191,7 +191,7 @@ static void tell_cuts(struct model *m, const struct track *t, const struct sampl
 		      const struct sample *now, unsigned wanted, bool begins)
 {
 	const struct sample *cut = begins ? now : before, *whole = begins ? before : now;
-	struct event what = {
+	struct model_event what = {
 		.kind = begins ? EVENT_FAULT : EVENT_HEALED, .node = t->node.id, .group = -1};
 	char peers[200];
 	struct text list = text_in(peers, sizeof peers);
@@ -253,7 +253,7 @@ static void tell_faults(struct model *m, const struct track *t, const struct sam
 			const struct sample *now, bool begins)
 {
 	const struct sample *has = begins ? now : before, *lacks = begins ? before : now;
-	struct event what = {
+	struct model_event what = {
 		.kind = begins ? EVENT_FAULT : EVENT_HEALED, .node = t->node.id, .group = -1};
 	char text[160], others[160], where[200], left[32] = "";
 	uint64_t told = 0; /* bit i: has->faults[i] */
@@ -320,7 +320,7 @@ static struct running *command_of(struct model *m, int64_t id)
 /* The effects of a command are events of their own. Its end is an event only if it failed. */
 void events_command(struct model *m, const json_t *command)
 {
-	struct event what = {.kind = EVENT_COMMAND, .group = -1};
+	struct model_event what = {.kind = EVENT_COMMAND, .group = -1};
 	const char *text = json_field_text(command, "text");
 	const char *says = json_field_text(command, "says");
 	int64_t id = json_field_int(command, "id"), code = json_field_int(command, "code");

@@ -16,8 +16,8 @@
 
 static const char silent[] = "silent", handed_over[] = "handed over", no_quorum[] = "no quorum";
 
-struct failover {
-	struct event event; /* must be first */
+struct observed_failover {
+	struct model_event event; /* must be first */
 	uint32_t from;
 	const char *cause;
 	uint64_t terms[STATUS_GROUPS_MAX];
@@ -25,17 +25,17 @@ struct failover {
 	char text[240];
 };
 
-static struct failover *find(const struct model *m, const struct takeover *t)
+static struct observed_failover *find(const struct model *m, const struct takeover *t)
 {
-	struct failover *same_time = NULL;
+	struct observed_failover *same_time = NULL;
 
 	for (size_t i = ring_until(&m->events, t->at_us + SKEW_US); i-- > 0;) {
-		struct event *e = ring_item(&m->events, i);
+		struct model_event *e = ring_item(&m->events, i);
 		if (e->at_us + SKEW_US < t->at_us)
 			break;
 		if (e->kind != EVENT_LEADER)
 			continue;
-		struct failover *f = (struct failover *)e;
+		struct observed_failover *f = (struct observed_failover *)e;
 		if (f->terms[t->group] == t->term)
 			return f;
 		if (!same_time && !f->terms[t->group] &&
@@ -50,7 +50,7 @@ static struct failover *find(const struct model *m, const struct takeover *t)
 }
 
 /* The new leader cannot tell a pause from a cut, but the samples may. */
-static const char *cause_of(const struct model *m, const struct failover *f)
+static const char *cause_of(const struct model *m, const struct observed_failover *f)
 {
 	int old = model_node_index(m, f->from), new = model_node_index(m, f->event.node);
 	uint64_t after_us = f->event.at_us + 1000000;
@@ -67,7 +67,7 @@ static const char *cause_of(const struct model *m, const struct failover *f)
 	return !f->cause && s && s->state == NODE_DOWN ? "down" : f->cause;
 }
 
-static void describe(const struct model *m, struct failover *f)
+static void describe(const struct model *m, struct observed_failover *f)
 {
 	struct text t = text_in(f->text, sizeof f->text);
 	const char *names[CONF_NODES_MAX], *cause = cause_of(m, f);
@@ -108,7 +108,7 @@ static void forget_elections(struct model *m, uint64_t at_us)
 			ring_remove(&m->events, i);
 }
 
-static void set_replaced(struct failover *f, const struct takeover *t)
+static void set_replaced(struct observed_failover *f, const struct takeover *t)
 {
 	slice_copy(slice_str(t->from_name), f->event.member, sizeof f->event.member);
 	f->event.trouble = f->cause != handed_over;
@@ -117,16 +117,16 @@ static void set_replaced(struct failover *f, const struct takeover *t)
 void failovers_add(struct model *m, const struct takeover *t)
 {
 	forget_elections(m, t->at_us);
-	struct failover *f = find(m, t);
+	struct observed_failover *f = find(m, t);
 	if (!f) {
 		if (!(f = calloc(1, sizeof *f)))
 			return;
-		f->event = (struct event){.at_us = t->at_us,
-					  .kind = EVENT_LEADER,
-					  .node = t->leader,
-					  .group = (int)t->group,
-					  .term = t->term,
-					  .text = f->text};
+		f->event = (struct model_event){.at_us = t->at_us,
+						.kind = EVENT_LEADER,
+						.node = t->leader,
+						.group = (int)t->group,
+						.term = t->term,
+						.text = f->text};
 		f->from = t->from;
 		ring_insert(&m->events, t->at_us, f, sizeof *f);
 	}
@@ -149,7 +149,7 @@ void failovers_add(struct model *m, const struct takeover *t)
  * off. */
 static void add_wait(struct model *m, const struct takeover *t)
 {
-	struct failover *f = find(m, t);
+	struct observed_failover *f = find(m, t);
 
 	if (!f || f->terms[t->group] != t->term || f->event.lasted_ms || f->cause ||
 	    t->at_us >= f->event.at_us + FAILOVER_US)
@@ -200,13 +200,13 @@ static bool is_absent(const struct model *m, uint32_t id, uint64_t at_us)
 	return s && s->state != NODE_UP;
 }
 
-const struct event *model_last_failover(const struct model *m, uint64_t at_us)
+const struct model_event *model_last_failover(const struct model *m, uint64_t at_us)
 {
-	const struct event *latest = NULL;
+	const struct model_event *latest = NULL;
 
 	for (size_t i = model_events_until(m, at_us); i-- > 0;) {
-		const struct event *e = model_event(m, i);
-		const struct failover *f = (const struct failover *)e;
+		const struct model_event *e = model_event(m, i);
+		const struct observed_failover *f = (const struct observed_failover *)e;
 		if (e->kind != EVENT_LEADER || !f->from)
 			continue;
 		if (is_absent(m, f->from, at_us))

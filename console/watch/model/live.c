@@ -56,7 +56,7 @@ struct live {
 	struct hub *hub;
 	struct cluster_conf *conf; /* a copy, because commands may change that of cli */
 	struct timespec conf_time;
-	struct mailbox *mailbox;
+	struct model_mailbox *mailbox;
 	struct log_stream *logs;
 	struct log_record line; /* the next line, if has_line */
 	bool has_line;

@@ -17,7 +17,7 @@
 #define ANSWER_BYTES_MAX (1u << 20)
 
 struct load_watch {
-	struct mailbox *mailbox;
+	struct model_mailbox *mailbox;
 	int label;
 	struct strand strand;
 };
@@ -95,7 +95,7 @@ static uint64_t run(void *ctx)
 	return clock_mono_us() + PAUSE_MS * 1000;
 }
 
-struct load_watch *load_watch_new(struct mailbox *mailbox, int label)
+struct load_watch *load_watch_new(struct model_mailbox *mailbox, int label)
 {
 	struct load_watch *w = calloc(1, sizeof *w);
 

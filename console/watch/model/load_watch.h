@@ -11,7 +11,7 @@
 struct load_watch;
 
 /* The mailbox must outlive it. NULL: no memory or no thread; nothing is watched then. */
-struct load_watch *load_watch_new(struct mailbox *mailbox, int label);
+struct load_watch *load_watch_new(struct model_mailbox *mailbox, int label);
 void load_watch_free(struct load_watch *w); /* NULL is fine */
 
 #endif

@@ -27,7 +27,7 @@ static const struct rule {
 	[LOGGED_LIVENESS] = {EVENT_MEMBER, ALWAYS},
 };
 
-static bool is_known(const struct model *m, const struct event *what, const char *text)
+static bool is_known(const struct model *m, const struct model_event *what, const char *text)
 {
 	uint64_t near_us = what->node ? 0 : COPIES_US;
 
@@ -47,10 +47,10 @@ uint32_t model_node_id(const struct model *m, const char *name, uint32_t otherwi
 }
 
 /* Is this line known, or that of another node about the same change? */
-static bool is_witnessed(const struct model *m, const struct event *what)
+static bool is_witnessed(const struct model *m, const struct model_event *what)
 {
 	for (size_t i = model_events(m); i-- > 0;) {
-		const struct event *e = model_event(m, i);
+		const struct model_event *e = model_event(m, i);
 		if (e->witness && e->trouble == what->trouble &&
 		    strcmp(e->member, what->member) == 0 &&
 		    liveness_coincides(e->at_us, e->lasted_ms, what->at_us, what->lasted_ms) &&
@@ -62,18 +62,19 @@ static bool is_witnessed(const struct model *m, const struct event *what)
 
 static void add_liveness(struct model *m, const struct log_line *line, const struct node_event *l)
 {
-	struct event what = {.at_us = line->at_us,
-			     .kind = l->liveness == LIVENESS_BACK	     ? EVENT_UP
-				     : l->liveness == LIVENESS_REMOVED	     ? EVENT_MEMBER
-				     : l->liveness == LIVENESS_PROCESS_ENDED ? EVENT_DOWN
-									     : EVENT_UNREACHABLE,
-			     .node = model_node_id(m, l->member, 0),
-			     .group = -1,
-			     .trouble = liveness_is_absent(l->liveness),
-			     .cause = liveness_cause(l->liveness),
-			     .lasted_ms = l->lasted_ms,
-			     .witness = line->node,
-			     .in_minority = l->in_minority};
+	struct model_event what = {.at_us = line->at_us,
+				   .kind = l->liveness == LIVENESS_BACK	     ? EVENT_UP
+					   : l->liveness == LIVENESS_REMOVED ? EVENT_MEMBER
+					   : l->liveness == LIVENESS_PROCESS_ENDED
+						   ? EVENT_DOWN
+						   : EVENT_UNREACHABLE,
+				   .node = model_node_id(m, l->member, 0),
+				   .group = -1,
+				   .trouble = liveness_is_absent(l->liveness),
+				   .cause = liveness_cause(l->liveness),
+				   .lasted_ms = l->lasted_ms,
+				   .witness = line->node,
+				   .in_minority = l->in_minority};
 	slice_copy(slice_str(l->member), what.member, sizeof what.member);
 	/* Only past events count: changes since the console opened are found in the samples. */
 	bool is_past = line->at_us < m->opened_us + (what.trouble ? l->lasted_ms * 1000 : 0);
@@ -95,11 +96,11 @@ static uint32_t topic_number(const char *topic)
 static void add_own(struct model *m, const struct log_line *line, const struct node_event *e)
 {
 	const char *name = model_node_name(m, line->node);
-	struct event what = {.at_us = line->at_us,
-			     .kind = rules[e->kind].kind,
-			     .node = e->kind == LOGGED_ACTION ? 0 : line->node,
-			     .group = -1,
-			     .cause = e->kind == LOGGED_STOP ? "it was stopped" : NULL};
+	struct model_event what = {.at_us = line->at_us,
+				   .kind = rules[e->kind].kind,
+				   .node = e->kind == LOGGED_ACTION ? 0 : line->node,
+				   .group = -1,
+				   .cause = e->kind == LOGGED_STOP ? "it was stopped" : NULL};
 	char text[TEXT_MAX];
 
 	what.trouble =

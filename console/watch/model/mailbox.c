@@ -9,7 +9,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-struct mailbox {
+struct model_mailbox {
 	int fd;
 	pthread_mutex_t lock;
 	struct letter *first, **end;
@@ -17,9 +17,9 @@ struct mailbox {
 	bool rung;
 };
 
-int mailbox_new(struct mailbox **ret_mailbox, struct err *e)
+int mailbox_new(struct model_mailbox **ret_mailbox, struct err *e)
 {
-	struct mailbox *m = calloc(1, sizeof *m);
+	struct model_mailbox *m = calloc(1, sizeof *m);
 
 	if (!m)
 		return err_set(e, ERR_NOMEM, "no memory to watch the cluster");
@@ -35,7 +35,7 @@ int mailbox_new(struct mailbox **ret_mailbox, struct err *e)
 	return 0;
 }
 
-void mailbox_free(struct mailbox *m)
+void mailbox_free(struct model_mailbox *m)
 {
 	if (!m)
 		return;
@@ -51,7 +51,7 @@ void mailbox_free(struct mailbox *m)
 
 /* The following three functions must be called with the lock held. */
 
-static void ring(struct mailbox *m)
+static void ring(struct model_mailbox *m)
 {
 	uint64_t one = 1;
 
@@ -61,7 +61,7 @@ static void ring(struct mailbox *m)
 		m->rung = write(m->fd, &one, sizeof one) == (ssize_t)sizeof one;
 }
 
-static struct letter *unlink_at(struct mailbox *m, struct letter **at)
+static struct letter *unlink_at(struct model_mailbox *m, struct letter **at)
 {
 	struct letter *l = *at;
 
@@ -73,7 +73,7 @@ static struct letter *unlink_at(struct mailbox *m, struct letter **at)
 	return l;
 }
 
-static void make_room(struct mailbox *m, const struct letter *newer)
+static void make_room(struct model_mailbox *m, const struct letter *newer)
 {
 	while (m->first &&
 	       (m->n >= MAILBOX_LETTERS_MAX || m->bytes + newer->size_bytes > MAILBOX_BYTES_MAX)) {
@@ -84,7 +84,7 @@ static void make_room(struct mailbox *m, const struct letter *newer)
 	}
 }
 
-void mailbox_put(struct mailbox *m, uint32_t node, int label, struct slice text)
+void mailbox_put(struct model_mailbox *m, uint32_t node, int label, struct slice text)
 {
 	struct letter *l = text.n < MAILBOX_BYTES_MAX ? malloc(sizeof *l + text.n + 1) : NULL;
 
@@ -105,7 +105,7 @@ void mailbox_put(struct mailbox *m, uint32_t node, int label, struct slice text)
 	pthread_mutex_unlock(&m->lock);
 }
 
-struct letter *mailbox_take(struct mailbox *m)
+struct letter *mailbox_take(struct model_mailbox *m)
 {
 	pthread_mutex_lock(&m->lock);
 	struct letter *l = m->first ? unlink_at(m, &m->first) : NULL;
@@ -113,19 +113,19 @@ struct letter *mailbox_take(struct mailbox *m)
 	return l;
 }
 
-int mailbox_fd(const struct mailbox *m)
+int mailbox_fd(const struct model_mailbox *m)
 {
 	return m->fd;
 }
 
-void mailbox_ring(struct mailbox *m)
+void mailbox_ring(struct model_mailbox *m)
 {
 	pthread_mutex_lock(&m->lock);
 	ring(m);
 	pthread_mutex_unlock(&m->lock);
 }
 
-bool mailbox_rest(struct mailbox *m)
+bool mailbox_rest(struct model_mailbox *m)
 {
 	uint64_t count;
 

@@ -24,21 +24,21 @@ struct letter {
 	char text[];
 };
 
-struct mailbox;
-int mailbox_new(struct mailbox **ret_mailbox, struct err *e);
-void mailbox_free(struct mailbox *m); /* NULL is fine */
+struct model_mailbox;
+int mailbox_new(struct model_mailbox **ret_mailbox, struct err *e);
+void mailbox_free(struct model_mailbox *m); /* NULL is fine */
 
 /* Copies the text. Never waits. If memory runs out, the text is lost. */
-void mailbox_put(struct mailbox *m, uint32_t node, int label, struct slice text);
+void mailbox_put(struct model_mailbox *m, uint32_t node, int label, struct slice text);
 /* Returns NULL if it is empty. The caller frees the letter. */
-struct letter *mailbox_take(struct mailbox *m);
+struct letter *mailbox_take(struct model_mailbox *m);
 
 /* Readable after a put or a ring, until mailbox_rest. */
-int mailbox_fd(const struct mailbox *m);
+int mailbox_fd(const struct model_mailbox *m);
 /* Wakes the reader for data from another source. */
-void mailbox_ring(struct mailbox *m);
+void mailbox_ring(struct model_mailbox *m);
 /* Call it when the reader has taken everything: the descriptor is no longer readable. Returns false
  * if something has arrived meanwhile. */
-bool mailbox_rest(struct mailbox *m);
+bool mailbox_rest(struct model_mailbox *m);
 
 #endif

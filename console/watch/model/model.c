@@ -87,7 +87,7 @@ static bool adopt(char *text, size_t size, const json_t *object, const char *key
 static void tell_role(struct model *m, const struct track *t, bool is_new)
 {
 	const struct model_node *node = &t->node;
-	struct event what = {.kind = EVENT_MEMBER, .node = node->id, .group = -1};
+	struct model_event what = {.kind = EVENT_MEMBER, .node = node->id, .group = -1};
 
 	if (strcmp(node->role, "removed") == 0)
 		events_add(m, &what, "%s was removed from the cluster", node->name);
@@ -118,7 +118,7 @@ static void member_take(struct model *m, const json_t *member, bool tell)
 	bool moved = adopt(node->peer, sizeof node->peer, member, "peer");
 	moved |= adopt(node->rpc, sizeof node->rpc, member, "rpc");
 	if (moved && tell && !is_new) {
-		struct event what = {.kind = EVENT_MEMBER, .node = id, .group = -1};
+		struct model_event what = {.kind = EVENT_MEMBER, .node = id, .group = -1};
 		events_add(m, &what, "%s moved to %s, clients to %s", node->name, node->peer,
 			   node->rpc);
 	}
@@ -193,7 +193,7 @@ static void look_take(struct model *m, struct track *t, const json_t *look)
 					   : CONTROL_LACKS_NOTHING;
 	if (last && last->state == state && last->lacks == lacks && (last->pid == pid || pid == 0))
 		return;
-	struct draft *d = draft_begin(m, t, m->end_us);
+	struct sample_draft *d = draft_begin(m, t, m->end_us);
 	/* A new process has not reported anything yet. */
 	if (state != NODE_UP || (pid && pid != d->s.pid))
 		d->s.told = false;

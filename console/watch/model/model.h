@@ -191,7 +191,7 @@ enum event_kind {
 const char *event_kind_name(enum event_kind kind);
 
 /* Events are found by comparing samples and in the agents' logs, so recordings show them too. */
-struct event {
+struct model_event {
 	uint64_t at_us;
 	enum event_kind kind;
 	uint32_t node; /* id; 0: none */
@@ -211,13 +211,13 @@ struct event {
 };
 /* Events in order of time; i < model_events(). */
 size_t model_events(const struct model *m);
-const struct event *model_event(const struct model *m, size_t i);
+const struct model_event *model_event(const struct model *m, size_t i);
 /* Number of events up to and including at_us. */
 size_t model_events_until(const struct model *m, uint64_t at_us);
 
 /* The last time until at_us that a leader was replaced, or NULL. While a replaced leader is not up,
  * later handovers between running nodes are skipped: they only rebalance its groups. */
-const struct event *model_last_failover(const struct model *m, uint64_t at_us);
+const struct model_event *model_last_failover(const struct model *m, uint64_t at_us);
 
 struct log_line {
 	uint64_t at_us; /* by the agent's clock; without a time: that of the line before */

@@ -39,7 +39,7 @@ struct track {
 };
 
 /* A sample that is being built; the agent's status is copied from `said`. */
-struct draft {
+struct sample_draft {
 	struct sample s;
 	struct node_status said;
 };
@@ -75,7 +75,7 @@ struct model {
 	struct running commands[MODEL_COMMANDS_MAX]; /* commands that run; the oldest goes first */
 	unsigned commands_next;
 	struct ring events, lines, entries, loads;
-	struct draft draft;
+	struct sample_draft draft;
 	struct judged *judged; /* the verdict for the moment that was asked for last */
 };
 
@@ -85,7 +85,7 @@ size_t samples_until(const struct track *t, uint64_t at_us);
 /* Returns the newest sample, or NULL. */
 const struct sample *track_last(const struct track *t);
 /* Fills m->draft with the newest sample, or an empty one, for at_us. */
-struct draft *draft_begin(struct model *m, const struct track *t, uint64_t at_us);
+struct sample_draft *draft_begin(struct model *m, const struct track *t, uint64_t at_us);
 /* Makes a status from a sample. */
 void sample_said(const struct sample *s, struct node_status *ret_said);
 /* Stores the draft as the node's newest sample, and reports events. */
@@ -106,7 +106,7 @@ void status_take_past(struct model *m, struct track *t, const json_t *samples);
 /* before: the previous sample; NULL: this is the node's first. */
 void events_compare(struct model *m, struct track *t, const struct sample *before,
 		    const struct sample *now);
-void events_add(struct model *m, const struct event *what, const char *fmt, ...)
+void events_add(struct model *m, const struct model_event *what, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 void events_command(struct model *m, const json_t *command);
 

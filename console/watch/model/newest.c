@@ -31,7 +31,7 @@ struct group {
 };
 
 struct newest {
-	struct mailbox *mailbox;
+	struct model_mailbox *mailbox;
 	int label;
 	pthread_t thread;
 	pthread_mutex_t lock;
@@ -49,7 +49,7 @@ struct newest {
 };
 
 /* Reports one page to the mailbox. */
-struct telling {
+struct page_report {
 	struct newest *newest;
 	uint32_t group;
 	uint64_t missing; /* a namespace that is newer than the list */
@@ -58,7 +58,7 @@ struct telling {
 
 static const char *name_of(void *ctx, uint64_t id)
 {
-	struct telling *t = ctx;
+	struct page_report *t = ctx;
 	const char *name = t->group ? namespaces_name(t->newest->spaces, id) : "(meta)";
 
 	if (!name && id > t->newest->known)
@@ -68,7 +68,7 @@ static const char *name_of(void *ctx, uint64_t id)
 
 static int take_line(void *ctx, struct slice line)
 {
-	struct telling *t = ctx;
+	struct page_report *t = ctx;
 
 	if (t->missing)
 		return ERR_NOT_FOUND;
@@ -80,15 +80,15 @@ static int take_line(void *ctx, struct slice line)
 }
 
 /* The result of processing a page. */
-struct outcome {
+struct page_outcome {
 	uint64_t next;
 	uint64_t span;
 	uint64_t missing;
 };
 
-static void tell_page(struct newest *n, const struct group *g, struct outcome *o)
+static void tell_page(struct newest *n, const struct group *g, struct page_outcome *o)
 {
-	struct telling t = {.newest = n, .group = g->number};
+	struct page_report t = {.newest = n, .group = g->number};
 	struct change_options options = {.form = PRINT_JSON,
 					 .take = take_line,
 					 .ctx = &t,
@@ -163,7 +163,7 @@ static void *run(void *ctx)
 			pthread_cond_wait(&n->wake, &n->lock);
 			continue;
 		}
-		struct outcome o = {.next = g->next, .span = g->span};
+		struct page_outcome o = {.next = g->next, .span = g->span};
 		pthread_mutex_unlock(&n->lock);
 		tell_page(n, g, &o);
 		pthread_mutex_lock(&n->lock);
@@ -192,7 +192,7 @@ static void destroy(struct newest *n)
 	free(n);
 }
 
-int newest_new(struct newest **ret_newest, struct mailbox *m, int label, uint32_t groups_n,
+int newest_new(struct newest **ret_newest, struct model_mailbox *m, int label, uint32_t groups_n,
 	       struct err *e)
 {
 	struct newest *n = calloc(1, sizeof *n + groups_n * sizeof n->groups[0]);

@@ -21,7 +21,7 @@
 
 struct newest;
 /* Groups are 0 to groups_n - 1. The mailbox must outlive it. */
-int newest_new(struct newest **ret_newest, struct mailbox *m, int label, uint32_t groups_n,
+int newest_new(struct newest **ret_newest, struct model_mailbox *m, int label, uint32_t groups_n,
 	       struct err *e);
 /* Connections passed to newest_told must be freed before this call. NULL is allowed. */
 void newest_free(struct newest *n);

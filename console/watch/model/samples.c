@@ -56,10 +56,10 @@ void sample_said(const struct sample *s, struct node_status *ret_said)
 		ret_said->faults[i] = s->faults[i];
 }
 
-struct draft *draft_begin(struct model *m, const struct track *t, uint64_t at_us)
+struct sample_draft *draft_begin(struct model *m, const struct track *t, uint64_t at_us)
 {
 	const struct sample *last = track_last(t);
-	struct draft *d = &m->draft;
+	struct sample_draft *d = &m->draft;
 
 	d->s = last ? *last : (struct sample){.state = NODE_UNREACHABLE, .error = ""};
 	sample_said(&d->s, &d->said);
@@ -196,7 +196,7 @@ static void make_room(struct track *t, uint64_t now_us, size_t most)
 /* --- storing --- */
 
 /* Returns how many samples of this size each node may have. */
-static size_t samples_max(const struct model *m, const struct draft *d)
+static size_t samples_max(const struct model *m, const struct sample_draft *d)
 {
 	const struct node_status *said = &d->said;
 	size_t size_bytes = sizeof d->s + said->groups_n * sizeof said->groups[0] +
@@ -209,7 +209,7 @@ static size_t samples_max(const struct model *m, const struct draft *d)
 					: most;
 }
 
-static struct sample *copy_of(const struct draft *d)
+static struct sample *copy_of(const struct sample_draft *d)
 {
 	const struct node_status *said = &d->said;
 	size_t groups = said->groups_n * sizeof said->groups[0];

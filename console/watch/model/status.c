@@ -97,7 +97,7 @@ void status_take(struct model *m, struct track *t, const json_t *status)
 
 	if (is_late(t, last, status))
 		return;
-	struct draft *d = draft_begin(m, t, m->end_us);
+	struct sample_draft *d = draft_begin(m, t, m->end_us);
 	d->s.state = NODE_UP;
 	d->s.told = true;
 	d->s.lacks = CONTROL_LACKS_NOTHING;
@@ -115,7 +115,7 @@ void status_take(struct model *m, struct track *t, const json_t *status)
 
 void status_take_past(struct model *m, struct track *t, const json_t *samples)
 {
-	struct draft *d = &m->draft;
+	struct sample_draft *d = &m->draft;
 
 	for (size_t i = 0; i < json_array_size(samples); i++) {
 		const json_t *period = json_array_get(samples, i),

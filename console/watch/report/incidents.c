@@ -6,37 +6,37 @@
 #include <string.h>
 #include <sys/param.h>
 
-static uint64_t began_us(const struct event *e)
+static uint64_t began_us(const struct model_event *e)
 {
 	return clock_elapsed(e->lasted_ms * 1000, e->at_us);
 }
 
-static bool is_departure(const struct event *e)
+static bool is_departure(const struct model_event *e)
 {
 	return e->member[0] && (e->kind == EVENT_DOWN || e->kind == EVENT_UNREACHABLE);
 }
 
-static bool ends_absence(const struct event *e)
+static bool ends_absence(const struct model_event *e)
 {
 	return e->member[0] && (e->kind == EVENT_UP || e->kind == EVENT_MEMBER);
 }
 
-static bool ends_earlier_absence(const struct timeline *t, const struct event *e)
+static bool ends_earlier_absence(const struct incident_timeline *t, const struct model_event *e)
 {
 	return ends_absence(e) && e->witness && began_us(e) < t->from_us;
 }
 
-static bool is_trouble(const struct timeline *t, const struct event *e)
+static bool is_trouble(const struct incident_timeline *t, const struct model_event *e)
 {
 	return e->trouble || ends_earlier_absence(t, e);
 }
 
 /* An isolated node reports all others as unreachable. Returns whether the majority reported the
  * claim's witness itself as unreachable at that time, which overrides the claim. */
-static bool is_contradicted(const struct timeline *t, const struct event *claim)
+static bool is_contradicted(const struct incident_timeline *t, const struct model_event *claim)
 {
 	for (size_t i = 0; claim->in_minority && i < t->n; i++) {
-		const struct event *e = t->events[i];
+		const struct model_event *e = t->events[i];
 		if (e->kind == EVENT_UNREACHABLE && !e->in_minority && e->node == claim->witness &&
 		    liveness_coincides(e->at_us, e->lasted_ms, claim->at_us, claim->lasted_ms))
 			return true;
@@ -44,14 +44,14 @@ static bool is_contradicted(const struct timeline *t, const struct event *claim)
 	return false;
 }
 
-static struct absence absence_from(const struct timeline *t, size_t i)
+static struct absence absence_from(const struct incident_timeline *t, size_t i)
 {
-	const struct event *first = t->events[i];
+	const struct model_event *first = t->events[i];
 	struct absence a = {first->member, first->cause, began_us(first), first->at_us,
 			    ABSENCE_END_UNKNOWN};
 
 	for (; i < t->n; i++) {
-		const struct event *e = t->events[i];
+		const struct model_event *e = t->events[i];
 		if (ends_absence(e) && strcmp(e->member, a.member) == 0) {
 			a.to_us = e->at_us;
 			a.outcome = e->kind == EVENT_UP ? ABSENCE_RETURNED : ABSENCE_REMOVED;
@@ -86,19 +86,19 @@ static void add_absence(struct incident *in, struct absence a)
 }
 
 /* Many warnings have no end, and then last no time. */
-static uint64_t ended_us(const struct timeline *t, size_t i)
+static uint64_t ended_us(const struct incident_timeline *t, size_t i)
 {
-	const struct event *problem = t->events[i];
+	const struct model_event *problem = t->events[i];
 
 	while (problem->topic && ++i < t->n) {
-		const struct event *e = t->events[i];
+		const struct model_event *e = t->events[i];
 		if (e->node == problem->node && e->topic == problem->topic)
 			return e->kind == EVENT_HEALED ? e->at_us : problem->at_us;
 	}
 	return problem->at_us;
 }
 
-static void add_problem(struct incident *in, const struct event *e, uint64_t end_us)
+static void add_problem(struct incident *in, const struct model_event *e, uint64_t end_us)
 {
 	if (e->topic == in->trigger->topic ||
 	    (end_us > e->at_us && end_us < e->at_us + INCIDENT_BRIEF_US))
@@ -112,9 +112,9 @@ static void add_problem(struct incident *in, const struct event *e, uint64_t end
 		in->more_problems = true;
 }
 
-static void add_trouble(const struct timeline *t, size_t i, struct incident *in)
+static void add_trouble(const struct incident_timeline *t, size_t i, struct incident *in)
 {
-	const struct event *e = t->events[i];
+	const struct model_event *e = t->events[i];
 
 	in->from_us = MIN(in->from_us, began_us(e));
 	in->to_us = MAX(in->to_us, ended_us(t, i));
@@ -124,14 +124,14 @@ static void add_trouble(const struct timeline *t, size_t i, struct incident *in)
 		add_absence(in, absence_from(t, i));
 }
 
-static void add_leader_change(struct incident *in, const struct event *e)
+static void add_leader_change(struct incident *in, const struct model_event *e)
 {
 	in->leader_changes++;
 	in->outage_ms = MAX(in->outage_ms, e->lasted_ms);
 	in->outage_unknown |= !e->member[0];
 }
 
-bool incident_next(const struct timeline *t, size_t from, struct incident *ret_incident)
+bool incident_next(const struct incident_timeline *t, size_t from, struct incident *ret_incident)
 {
 	size_t at = from;
 

@@ -18,8 +18,8 @@
 #define INCIDENT_PROBLEMS_MAX 6
 #define INCIDENT_ABSENCES_MAX CONF_NODES_MAX /* further ones only extend the incident */
 
-struct timeline {
-	const struct event *events[MODEL_EVENTS_MAX]; /* in order of time */
+struct incident_timeline {
+	const struct model_event *events[MODEL_EVENTS_MAX]; /* in order of time */
 	size_t n;
 	uint64_t from_us, to_us;
 	const char *absent[CONF_NODES_MAX]; /* the members that do not work at to_us */
@@ -36,13 +36,13 @@ struct absence {
 struct incident {
 	size_t first, end; /* its events; `end` is not one of them */
 	uint64_t from_us, to_us;
-	const struct event *trigger; /* the first trouble */
-	bool open;		     /* a member is still absent */
+	const struct model_event *trigger; /* the first trouble */
+	bool open;			   /* a member is still absent */
 	struct absence absences[INCIDENT_ABSENCES_MAX];
 	size_t absences_n;
 	/* The first of each topic besides the trigger's, unless it ended within INCIDENT_BRIEF_US.
 	 */
-	const struct event *problems[INCIDENT_PROBLEMS_MAX];
+	const struct model_event *problems[INCIDENT_PROBLEMS_MAX];
 	size_t problems_n;
 	bool more_problems;
 	unsigned leader_changes;
@@ -51,6 +51,6 @@ struct incident {
 };
 
 /* Finds the first incident in the events from `from` on. false: there is none. */
-bool incident_next(const struct timeline *t, size_t from, struct incident *ret_incident);
+bool incident_next(const struct incident_timeline *t, size_t from, struct incident *ret_incident);
 
 #endif

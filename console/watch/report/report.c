@@ -117,13 +117,14 @@ static void put_state(const struct cluster_view *now, FILE *f)
 	fputs("</table>\n", f);
 }
 
-static void fill_timeline(const struct incident_report *r, struct timeline *t)
+static void fill_timeline(const struct incident_report *r, struct incident_timeline *t)
 {
 	unsigned group;
 
-	*t = (struct timeline){.from_us = r->from_us,
-			       .to_us = r->to_us,
-			       .no_quorum = quorum_of_cluster(r->now, &group) == QUORUM_LOST};
+	*t = (struct incident_timeline){.from_us = r->from_us,
+					.to_us = r->to_us,
+					.no_quorum =
+						quorum_of_cluster(r->now, &group) == QUORUM_LOST};
 	for (; t->n < model_events(r->model); t->n++)
 		t->events[t->n] = model_event(r->model, t->n);
 	for (uint32_t i = 0; i < r->now->n; i++) {
@@ -147,7 +148,7 @@ static void put_incident(FILE *f, size_t number, const struct incident *in)
 	buf_done(&text);
 }
 
-static void put_summary(const struct incident_report *r, const struct timeline *t, FILE *f)
+static void put_summary(const struct incident_report *r, const struct incident_timeline *t, FILE *f)
 {
 	struct incident in;
 	struct buf text;
@@ -179,10 +180,10 @@ static void put_summary(const struct incident_report *r, const struct timeline *
 	buf_done(&text);
 }
 
-static void put_events(const struct timeline *t, size_t first, size_t end, FILE *f)
+static void put_events(const struct incident_timeline *t, size_t first, size_t end, FILE *f)
 {
 	for (size_t i = first; i < end; i++) {
-		const struct event *e = t->events[i];
+		const struct model_event *e = t->events[i];
 		fprintf(f, "<tr class=%s><td>", event_kind_name(e->kind));
 		put_time(f, e->at_us, 12);
 		put_element(f, "td", event_kind_name(e->kind));
@@ -191,7 +192,7 @@ static void put_events(const struct timeline *t, size_t first, size_t end, FILE 
 	}
 }
 
-static void put_timeline(const struct timeline *t, FILE *f)
+static void put_timeline(const struct incident_timeline *t, FILE *f)
 {
 	struct incident in;
 	size_t at = 0;
@@ -225,7 +226,7 @@ static void put_background(const struct incident_report *r, FILE *f)
 	}
 
 	for (size_t i = model_events_until(r->model, r->from_us); i < model_events(r->model); i++) {
-		const struct event *e = model_event(r->model, i);
+		const struct model_event *e = model_event(r->model, i);
 		if (e->kind != EVENT_LEADER)
 			continue;
 		fprintf(f, "<path d='M%.1f 0v%d' stroke-dasharray='2 4'>",
@@ -336,7 +337,7 @@ static void put_log(FILE *f, const char *id, const char *title, const json_t *re
 void incident_report_write(const struct incident_report *r, FILE *f)
 {
 	char title[CONF_ID_MAX + 32];
-	struct timeline timeline;
+	struct incident_timeline timeline;
 
 	fill_timeline(r, &timeline);
 	snprintf(title, sizeof title, "drover report: %s", r->now->conf->id);

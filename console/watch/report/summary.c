@@ -109,7 +109,7 @@ static void put_removed(struct buf *b, const struct model *m)
 	json_t *listed = json_object();
 
 	for (size_t i = 0; i < model_events(m); i++) {
-		const struct event *e = model_event(m, i);
+		const struct model_event *e = model_event(m, i);
 		if (!e->witness || e->node || json_object_get(listed, e->member))
 			continue;
 		json_object_set_new(listed, e->member, json_true());

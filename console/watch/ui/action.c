@@ -43,14 +43,14 @@ static size_t join(const struct buf *text, char *ret_line, size_t size)
 }
 
 /* Returns the errors, or else the results. */
-static size_t sum_up(const struct job *job, char *ret_line, size_t size)
+static size_t sum_up(const struct ui_job *job, char *ret_line, size_t size)
 {
 	size_t lines = join(&job->errors, ret_line, size);
 
 	return lines > 0 ? lines : join(&job->out, ret_line, size);
 }
 
-static void open_output(struct ui *ui, const struct job *job)
+static void open_output(struct ui *ui, const struct ui_job *job)
 {
 	struct page page = {.title = job->text, .job = job->id};
 
@@ -61,7 +61,7 @@ static void open_output(struct ui *ui, const struct job *job)
 
 /* Shows the result below the view if it fits there. Otherwise it gets a page, but only if the user
  * is waiting for it, so that it does not interrupt other work. */
-static void tell(struct ui *ui, const struct job *job, bool reads)
+static void tell(struct ui *ui, const struct ui_job *job, bool reads)
 {
 	enum style style = job->code ? STYLE_BAD : STYLE_GOOD;
 	char line[sizeof ui->said], own[64];
@@ -89,7 +89,7 @@ static void tell(struct ui *ui, const struct job *job, bool reads)
 		ui_say(ui, style, "%s: done", job->text);
 }
 
-static void conclude(struct ui *ui, const struct job *job, bool reads)
+static void conclude(struct ui *ui, const struct ui_job *job, bool reads)
 {
 	char says[200];
 
@@ -103,13 +103,13 @@ static void conclude(struct ui *ui, const struct job *job, bool reads)
 	tell(ui, job, reads);
 }
 
-static void on_done(void *ctx, const struct job *job)
+static void on_done(void *ctx, const struct ui_job *job)
 {
 	conclude(ctx, job, false);
 }
 
 /* Called for a command whose results were asked for. */
-static void on_answer(void *ctx, const struct job *job)
+static void on_answer(void *ctx, const struct ui_job *job)
 {
 	conclude(ctx, job, true);
 }
@@ -123,7 +123,7 @@ static bool is_operators(job_done *done)
 /* --- starting commands --- */
 
 /* `flag`: an additional flag after the command's name; NULL: none. */
-static void start(struct ui *ui, const struct typed *t, const char *line, const char *flag,
+static void start(struct ui *ui, const struct typed_line *t, const char *line, const char *flag,
 		  job_done *done)
 {
 	const char *argv[TYPED_WORDS_MAX + 2];
@@ -153,7 +153,7 @@ static void start(struct ui *ui, const struct typed *t, const char *line, const 
 
 static void do_it(struct ui *ui, const char *line)
 {
-	struct typed typed;
+	struct typed_line typed;
 
 	if (typed_split(line, &typed))
 		start(ui, &typed, line, "--yes", on_done);
@@ -161,11 +161,11 @@ static void do_it(struct ui *ui, const char *line)
 
 /* The dry run's output says what would happen, and its exit code whether the quorum would be
  * lost. */
-static void on_dry_run(void *ctx, const struct job *job)
+static void on_dry_run(void *ctx, const struct ui_job *job)
 {
 	struct ui *ui = ctx;
 	struct buf text;
-	struct typed typed;
+	struct typed_line typed;
 	bool fatal = job->code == EXIT_NO_QUORUM && job->out.len > 0;
 	const struct command *c = own_command_of(job->text, &typed);
 	struct question question = {
@@ -203,7 +203,7 @@ static void on_dry_run(void *ctx, const struct job *job)
 	buf_done(&text);
 }
 
-static void run_on_terminal(struct ui *ui, const struct typed *t, const char *line)
+static void run_on_terminal(struct ui *ui, const struct typed_line *t, const char *line)
 {
 	struct err e = {0};
 	int code = 0;
@@ -228,7 +228,7 @@ static void run_on_terminal(struct ui *ui, const struct typed *t, const char *li
 /* --- handling a line --- */
 
 /* Parses the line as the command itself will. */
-static int parse(const struct command *c, const struct typed *t, struct cli *ret_cli,
+static int parse(const struct command *c, const struct typed_line *t, struct cli *ret_cli,
 		 const char **argv, struct err *e)
 {
 	memcpy(argv, t->words, ((size_t)t->n + 1) * sizeof *argv);
@@ -272,7 +272,7 @@ static void say_unknown(struct ui *ui, const char *name)
 
 /* Replaces words like "leader" or "random" by nodes before the question, so that the command
  * affects exactly the nodes that the user has agreed to. */
-static bool settle(struct ui *ui, const struct typed *t, char *ret_line, size_t size)
+static bool settle(struct ui *ui, const struct typed_line *t, char *ret_line, size_t size)
 {
 	static const char *const sets[] = {"leader", "followers", "minority", "random"};
 	char names[EDIT_BYTES_MAX / 2];
@@ -300,10 +300,10 @@ static bool settle(struct ui *ui, const struct typed *t, char *ret_line, size_t 
 }
 
 /* Begins with a dry run, to find out what the command would do. */
-static void ask(struct ui *ui, const struct typed *t)
+static void ask(struct ui *ui, const struct typed_line *t)
 {
 	char line[EDIT_BYTES_MAX] = "";
-	struct typed settled;
+	struct typed_line settled;
 
 	if (settle(ui, t, line, sizeof line) && typed_split(line, &settled))
 		start(ui, &settled, line, "--dry-run", on_dry_run);
@@ -318,7 +318,7 @@ static bool needs_terminal(const struct cli *cli)
 		(c->asks_password && c->asks_password(cli)));
 }
 
-static void run_command(struct ui *ui, const struct cli *cli, const struct typed *t,
+static void run_command(struct ui *ui, const struct cli *cli, const struct typed_line *t,
 			const char *line)
 {
 	unsigned traits = cli->command->traits;
@@ -350,7 +350,7 @@ void action_run(struct ui *ui, const char *line)
 {
 	const char *argv[TYPED_WORDS_MAX + 1];
 	struct err e = {0};
-	struct typed typed;
+	struct typed_line typed;
 	struct cli cli;
 
 	line += strspn(line, " \t");
@@ -406,7 +406,7 @@ static void quit_now(struct ui *ui, const char *of)
 
 void action_quit(struct ui *ui)
 {
-	const struct job *job = ui->jobs ? jobs_at(ui->jobs, 0) : NULL;
+	const struct ui_job *job = ui->jobs ? jobs_at(ui->jobs, 0) : NULL;
 	char text[512];
 	struct question question = {.title = "Quit the console", .text = text, .yes = quit_now};
 
@@ -422,7 +422,7 @@ void action_quit(struct ui *ui)
 
 bool action_step(struct ui *ui)
 {
-	const struct job *job;
+	const struct ui_job *job;
 
 	if (!ui->jobs)
 		return false;

@@ -90,7 +90,7 @@ static void load(struct app *a)
 }
 
 /* Takes the complete lines that `drover observe` has printed, and returns their length. */
-static size_t take_observed(struct app *a, const struct job *job)
+static size_t take_observed(struct app *a, const struct ui_job *job)
 {
 	const char *text = job ? (const char *)job->out.data : NULL, *end;
 	struct news r;
@@ -109,7 +109,7 @@ static size_t take_observed(struct app *a, const struct job *job)
 	return at;
 }
 
-static void on_observed(void *ctx, const struct job *job)
+static void on_observed(void *ctx, const struct ui_job *job)
 {
 	struct app *a = ctx;
 

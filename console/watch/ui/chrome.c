@@ -78,7 +78,7 @@ static void draw_tabs(struct ui *ui, struct pane p)
 }
 
 /* Formats the time from the shown moment to the end: "1.5 s", "4m10s". */
-static const char *how_long(const struct scrub *s, char *ret_text, size_t size)
+static const char *how_long(const struct scrub_bar *s, char *ret_text, size_t size)
 {
 	double seconds = (double)(s->end_us - s->at_us) / 1e6;
 
@@ -101,7 +101,7 @@ struct told {
 static void find_told(const struct ui *ui, int w, struct told *ret)
 {
 	static const enum style styles[] = {STYLE_GOOD, STYLE_WARN, STYLE_BAD};
-	const struct scrub *s = &ui->scrub;
+	const struct scrub_bar *s = &ui->scrub;
 	char when[16], ago[32];
 
 	ret->is_verdict = true;
@@ -152,7 +152,7 @@ static void draw_told(const struct ui *ui, struct pane p)
 
 static void draw_scrub(struct ui *ui, struct pane p)
 {
-	const struct scrub *s = &ui->scrub;
+	const struct scrub_bar *s = &ui->scrub;
 	char begin[16], end[16], state[24];
 	double length = (double)(s->end_us - s->begin_us);
 
@@ -171,7 +171,7 @@ static void draw_scrub(struct ui *ui, struct pane p)
 	/* Marks the times of events. */
 	size_t events = model_events(ui->model);
 	for (size_t i = 0; i < events && length > 0; i++) {
-		const struct event *e = model_event(ui->model, i);
+		const struct model_event *e = model_event(ui->model, i);
 		enum style style = e->kind == EVENT_DOWN || e->kind == EVENT_FAULT ? STYLE_BAD
 				   : e->kind == EVENT_LEADER			   ? STYLE_LEADER
 										   : STYLE_DIM;

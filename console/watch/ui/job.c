@@ -20,8 +20,8 @@
 
 extern char **environ;
 
-struct running {
-	struct job job;
+struct running_job {
+	struct ui_job job;
 	char *text;
 	pid_t pid;
 	int fds[2]; /* for its output and its errors; -1: ended */
@@ -31,10 +31,10 @@ struct jobs {
 	char *program, *config;
 	uint32_t next_id;
 	size_t n;
-	struct running items[JOBS_MAX]; /* in ascending order of id */
-	uint32_t keep;			/* the job to be kept; 0: none */
+	struct running_job items[JOBS_MAX]; /* in ascending order of id */
+	uint32_t keep;			    /* the job to be kept; 0: none */
 	size_t kept_n;
-	struct running kept[JOBS_KEPT_MAX]; /* ended jobs, the newest first */
+	struct running_job kept[JOBS_KEPT_MAX]; /* ended jobs, the newest first */
 };
 
 struct jobs *jobs_new(const char *program, const char *config)
@@ -52,7 +52,7 @@ struct jobs *jobs_new(const char *program, const char *config)
 	return NULL;
 }
 
-static void running_done(struct running *r)
+static void running_done(struct running_job *r)
 {
 	for (int i = 0; i < 2; i++) {
 		if (r->fds[i] >= 0)
@@ -63,7 +63,7 @@ static void running_done(struct running *r)
 	free(r->text);
 }
 
-static void interrupt(const struct running *r)
+static void interrupt(const struct running_job *r)
 {
 	/* After a process was reaped, its pid may belong to another one. */
 	if (r->job.running)
@@ -209,7 +209,7 @@ static void close_all(int *fds, size_t n)
 }
 
 /* Sets the pid and fds of r. */
-static int launch(const struct jobs *j, char **arguments, const char *input, struct running *r,
+static int launch(const struct jobs *j, char **arguments, const char *input, struct running_job *r,
 		  struct err *e)
 {
 	/* stdin, and both ends of the two pipes. */
@@ -237,7 +237,7 @@ int jobs_start(struct jobs *j, int argc, const char *const *argv, const char *te
 	       const char *input, job_done *done, void *ctx, uint32_t *ret_id, struct err *e)
 {
 	char *arguments[ARGUMENTS_MAX + 4];
-	struct running r = {.job = {.done = done, .ctx = ctx}};
+	struct running_job r = {.job = {.done = done, .ctx = ctx}};
 
 	if (j->n == JOBS_MAX)
 		return err_set(e, ERR_BUSY,
@@ -349,7 +349,7 @@ bool jobs_ending(const struct jobs *j)
 	return false;
 }
 
-const struct job *jobs_at(const struct jobs *j, size_t i)
+const struct ui_job *jobs_at(const struct jobs *j, size_t i)
 {
 	for (size_t k = 0; k < j->n; k++)
 		if (!j->items[k].job.hidden && i-- == 0)
@@ -357,7 +357,7 @@ const struct job *jobs_at(const struct jobs *j, size_t i)
 	return NULL;
 }
 
-const struct job *jobs_find(const struct jobs *j, uint32_t id)
+const struct ui_job *jobs_find(const struct jobs *j, uint32_t id)
 {
 	for (size_t i = 0; i < j->n; i++) {
 		if (j->items[i].job.id == id)
@@ -417,7 +417,7 @@ static bool read_pipe(int *fd, struct buf *b)
 	return came;
 }
 
-static bool read_output(struct running *r)
+static bool read_output(struct running_job *r)
 {
 	bool came = read_pipe(&r->fds[0], &r->job.out);
 
@@ -426,7 +426,7 @@ static bool read_output(struct running *r)
 
 /* Whether the process has ended and all of its output was read. Agents that it has started may keep
  * the pipes open. */
-static bool has_ended(struct running *r)
+static bool has_ended(struct running_job *r)
 {
 	int status;
 
@@ -440,12 +440,12 @@ static bool has_ended(struct running *r)
 	return !read_output(r) || (r->fds[0] < 0 && r->fds[1] < 0);
 }
 
-void jobs_keep(struct jobs *j, const struct job *job)
+void jobs_keep(struct jobs *j, const struct ui_job *job)
 {
 	j->keep = job->id;
 }
 
-const struct job *jobs_kept_at(const struct jobs *j, size_t i)
+const struct ui_job *jobs_kept_at(const struct jobs *j, size_t i)
 {
 	return i < j->kept_n ? &j->kept[i].job : NULL;
 }
@@ -465,7 +465,7 @@ static void keep_end(struct buf *b)
 	*b = end;
 }
 
-static void keep(struct jobs *j, struct running *take_r)
+static void keep(struct jobs *j, struct running_job *take_r)
 {
 	if (j->kept_n == JOBS_KEPT_MAX)
 		running_done(&j->kept[--j->kept_n]);
@@ -491,7 +491,7 @@ bool jobs_step(struct jobs *j)
 			continue;
 		}
 		/* Removed from the list first, because its callback may start other jobs. */
-		struct running r = j->items[i];
+		struct running_job r = j->items[i];
 		memmove(&j->items[i], &j->items[i + 1], (--j->n - i) * sizeof r);
 		if (r.job.done)
 			r.job.done(r.job.ctx, &r.job);

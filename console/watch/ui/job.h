@@ -20,12 +20,12 @@
 #define JOBS_KEPT_MAX 20
 #define JOB_KEPT_BYTES_MAX (256u << 10) /* output kept for a job that has ended */
 
-struct job;
+struct ui_job;
 /* Called from jobs_step when the job has ended. The job is freed when this returns, unless
  * jobs_keep was called. May start other jobs. */
-typedef void job_done(void *ctx, const struct job *job);
+typedef void job_done(void *ctx, const struct ui_job *job);
 
-struct job {
+struct ui_job {
 	uint32_t id;	  /* from 1 */
 	const char *text; /* as typed: "kill n2" */
 	bool running;
@@ -58,18 +58,18 @@ void jobs_consume(struct jobs *j, uint32_t id, size_t bytes);
 /* Whether a job has closed its output and is about to end, which poll does not report. */
 bool jobs_ending(const struct jobs *j);
 /* Runs a command, such as a shell, on the terminal and waits for its end. The terminal must have
- * been lent (screen.h). ret_code is as in struct job. */
+ * been lent (screen.h). ret_code is as in struct ui_job. */
 int jobs_run_here(const struct jobs *j, int argc, const char *const *argv, int *ret_code,
 		  struct err *e);
 /* Has the effect of ^C. */
 void jobs_interrupt(struct jobs *j, uint32_t id);
 /* Returns the i-th running job in order of id, or NULL. */
-const struct job *jobs_at(const struct jobs *j, size_t i);
+const struct ui_job *jobs_at(const struct jobs *j, size_t i);
 /* Call it from job_done: the job is not freed when that returns. */
-void jobs_keep(struct jobs *j, const struct job *job);
+void jobs_keep(struct jobs *j, const struct ui_job *job);
 /* Returns the i-th kept job, the newest first, or NULL. */
-const struct job *jobs_kept_at(const struct jobs *j, size_t i);
-const struct job *jobs_find(const struct jobs *j, uint32_t id);
+const struct ui_job *jobs_kept_at(const struct jobs *j, size_t i);
+const struct ui_job *jobs_find(const struct jobs *j, uint32_t id);
 
 /* Fills in the descriptors to poll, two for each job, and returns their number. */
 size_t jobs_poll(const struct jobs *j, struct pollfd *ret_fds, size_t max);

@@ -7,12 +7,12 @@
 
 #include <stdio.h>
 
-struct job_list {
+struct jobs_view {
 	struct list list;
 };
 
 /* Returns running jobs first, then those that have ended, the newest first. */
-static const struct job *any_job_at(const struct ui *ui, size_t i)
+static const struct ui_job *any_job_at(const struct ui *ui, size_t i)
 {
 	size_t running = 0;
 
@@ -23,9 +23,9 @@ static const struct job *any_job_at(const struct ui *ui, size_t i)
 			     : jobs_kept_at(ui->jobs, i - running);
 }
 
-static const struct job *job_at(const struct ui *ui, const void *state, size_t row)
+static const struct ui_job *job_at(const struct ui *ui, const void *state, size_t row)
 {
-	const struct job *job;
+	const struct ui_job *job;
 
 	for (size_t i = 0; (job = any_job_at(ui, i)); i++)
 		if (list_keys_match(ui_filter(ui, state), job->text) && row-- == 0)
@@ -51,7 +51,8 @@ static struct pane job_list_place(const struct ui *ui, const void *state, struct
 }
 
 /* Writes "12 s", "done" or "code 1". */
-static enum style state_of(const struct ui *ui, const struct job *job, char *ret_text, size_t size)
+static enum style state_of(const struct ui *ui, const struct ui_job *job, char *ret_text,
+			   size_t size)
 {
 	double s = ui->now_us > job->begun_us ? (double)(ui->now_us - job->begun_us) / 1e6 : 0;
 
@@ -66,7 +67,7 @@ static enum style state_of(const struct ui *ui, const struct job *job, char *ret
 
 static void job_list_draw(struct ui *ui, void *state, struct pane p)
 {
-	struct job_list *l = state;
+	struct jobs_view *l = state;
 	struct pane in = pane_box(p, "Commands");
 	size_t n = count(ui, state);
 	char text[32];
@@ -75,7 +76,7 @@ static void job_list_draw(struct ui *ui, void *state, struct pane p)
 	if (n == 0)
 		pane_put(in, 0, 0, STYLE_DIM, "none yet");
 	for (size_t i = l->list.top; i < n && i < l->list.top + l->list.room; i++) {
-		const struct job *job = job_at(ui, state, i);
+		const struct ui_job *job = job_at(ui, state, i);
 		int y = (int)(i - l->list.top);
 		enum style style = state_of(ui, job, text, sizeof text);
 		pane_cell(in, y, 0, 8, true, style, text);
@@ -87,15 +88,15 @@ static void job_list_draw(struct ui *ui, void *state, struct pane p)
 
 static bool job_list_press(struct ui *ui, void *state, unsigned key)
 {
-	struct job_list *l = state;
+	struct jobs_view *l = state;
 
 	(void)ui;
 	return list_press(&l->list, key, false);
 }
 
-static const struct job *at_cursor(const struct ui *ui, const void *state)
+static const struct ui_job *at_cursor(const struct ui *ui, const void *state)
 {
-	const struct job_list *l = state;
+	const struct jobs_view *l = state;
 
 	return job_at(ui, state, l->list.cursor);
 }
@@ -107,14 +108,14 @@ static bool is_on_one(const struct ui *ui, const void *state)
 
 static bool is_on_running(const struct ui *ui, const void *state)
 {
-	const struct job *job = at_cursor(ui, state);
+	const struct ui_job *job = at_cursor(ui, state);
 
 	return job && job->running;
 }
 
 static void open_page(struct ui *ui, void *state)
 {
-	const struct job *job = at_cursor(ui, state);
+	const struct ui_job *job = at_cursor(ui, state);
 	struct page page = {.title = job->text, .job = job->id};
 
 	ui_close(ui);
@@ -135,7 +136,7 @@ static void leave(struct ui *ui, void *state)
 
 static void job_list_click(struct ui *ui, void *state, int y, int x, bool twice)
 {
-	struct job_list *l = state;
+	struct jobs_view *l = state;
 	size_t row;
 
 	(void)x;
@@ -158,7 +159,7 @@ static const struct key keys[] = {
 const struct view view_job_list = {
 	.name = "jobs",
 	.title = "Commands",
-	.state_bytes = sizeof(struct job_list),
+	.state_bytes = sizeof(struct jobs_view),
 	.draw = job_list_draw,
 	.place = job_list_place,
 	.press = job_list_press,

@@ -8,25 +8,25 @@
 
 #define COMMANDS_MAX 64
 
-static void run_quit(struct ui *ui, const struct typed *t)
+static void run_quit(struct ui *ui, const struct typed_line *t)
 {
 	(void)t;
 	action_quit(ui);
 }
 
-static void run_jobs(struct ui *ui, const struct typed *t)
+static void run_jobs(struct ui *ui, const struct typed_line *t)
 {
 	(void)t;
 	ui_open(ui, &view_job_list, NULL);
 }
 
-static void run_view(struct ui *ui, const struct typed *t)
+static void run_view(struct ui *ui, const struct typed_line *t)
 {
 	if (!ui_show(ui, t->words[1]))
 		ui_say(ui, STYLE_BAD, "unknown view '%s'", t->words[1]);
 }
 
-static void run_theme(struct ui *ui, const struct typed *t)
+static void run_theme(struct ui *ui, const struct typed_line *t)
 {
 	if (!style_use(t->words[1]))
 		ui_say(ui, STYLE_BAD, "unknown theme '%s'; the themes are %s", t->words[1],
@@ -35,7 +35,7 @@ static void run_theme(struct ui *ui, const struct typed *t)
 
 static const struct own_command {
 	struct command row;
-	void (*run)(struct ui *ui, const struct typed *t);
+	void (*run)(struct ui *ui, const struct typed_line *t);
 } own_commands[] = {
 	{{.name = "view",
 	  .arguments = CONF_VIEWS,
@@ -72,7 +72,7 @@ const struct command *const *own_command_all(void)
 	return all;
 }
 
-const struct command *own_command_of(const char *line, struct typed *ret_typed)
+const struct command *own_command_of(const char *line, struct typed_line *ret_typed)
 {
 	const struct command *const *all = own_command_all();
 
@@ -85,7 +85,7 @@ const struct command *own_command_of(const char *line, struct typed *ret_typed)
 	return NULL;
 }
 
-bool own_command_run(struct ui *ui, const struct command *c, const struct typed *t)
+bool own_command_run(struct ui *ui, const struct command *c, const struct typed_line *t)
 {
 	for (size_t i = 0; i < OWN_COMMANDS; i++) {
 		if (&own_commands[i].row != c)

@@ -10,8 +10,8 @@
 /* All of them; ends with NULL. */
 const struct command *const *own_command_all(void);
 /* Splits the line into words. NULL: there is no such command, or a quote is not closed. */
-const struct command *own_command_of(const char *line, struct typed *ret_typed);
+const struct command *own_command_of(const char *line, struct typed_line *ret_typed);
 /* Returns false if it is a command of the shell. */
-bool own_command_run(struct ui *ui, const struct command *c, const struct typed *t);
+bool own_command_run(struct ui *ui, const struct command *c, const struct typed_line *t);
 
 #endif

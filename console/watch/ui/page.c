@@ -72,7 +72,7 @@ static void page_end(struct ui *ui, void *state)
 	free(o->lines);
 }
 
-static void take_output(struct open_page *o, const struct job *job)
+static void take_output(struct open_page *o, const struct ui_job *job)
 {
 	/* Errors and help are sentences, so their lines are broken. */
 	if (!o->chosen)
@@ -92,7 +92,7 @@ static void take_output(struct open_page *o, const struct job *job)
 	put_text(o, (const char *)job->errors.data, job->errors.len);
 }
 
-bool page_follow(struct ui *ui, const struct job *job)
+bool page_follow(struct ui *ui, const struct ui_job *job)
 {
 	for (size_t i = 0; i < ui->over_n; i++) {
 		struct open_page *o = ui->over[i].state;

@@ -19,6 +19,6 @@ struct page {
 extern const struct view view_page;
 
 /* Updates the job's page with its newest output. Returns false if no such page is open. */
-bool page_follow(struct ui *ui, const struct job *job);
+bool page_follow(struct ui *ui, const struct ui_job *job);
 
 #endif

@@ -26,7 +26,7 @@ struct prompt {
 /* Finds the words that can complete the end of the line. */
 static void offer(const struct ui *ui, struct prompt *p)
 {
-	struct typed t;
+	struct typed_line t;
 	size_t length = strlen(p->line.text);
 	bool whole = typed_split(p->line.text, &t);
 	bool new_word = t.n == 0 || p->line.text[length - 1] == ' ';

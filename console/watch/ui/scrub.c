@@ -3,12 +3,12 @@
 #define SPEED_MIN 0.125
 #define SPEED_MAX 64
 
-void scrub_init(struct scrub *s, bool replay)
+void scrub_init(struct scrub_bar *s, bool replay)
 {
-	*s = (struct scrub){.live = !replay, .playing = replay, .speed = 1};
+	*s = (struct scrub_bar){.live = !replay, .playing = replay, .speed = 1};
 }
 
-static void hold_inside(struct scrub *s)
+static void hold_inside(struct scrub_bar *s)
 {
 	if (s->at_us < s->begin_us)
 		s->at_us = s->begin_us;
@@ -16,7 +16,7 @@ static void hold_inside(struct scrub *s)
 		s->at_us = s->end_us;
 }
 
-uint64_t scrub_tick(struct scrub *s, uint64_t wall_us, uint64_t begin_us, uint64_t end_us)
+uint64_t scrub_tick(struct scrub_bar *s, uint64_t wall_us, uint64_t begin_us, uint64_t end_us)
 {
 	uint64_t passed_us = s->told_us && wall_us > s->told_us ? wall_us - s->told_us : 0;
 
@@ -31,14 +31,14 @@ uint64_t scrub_tick(struct scrub *s, uint64_t wall_us, uint64_t begin_us, uint64
 	return s->at_us;
 }
 
-void scrub_go(struct scrub *s, uint64_t at_us)
+void scrub_go(struct scrub_bar *s, uint64_t at_us)
 {
 	s->live = s->at_end = false;
 	s->at_us = at_us;
 	hold_inside(s);
 }
 
-void scrub_move(struct scrub *s, double seconds, bool replay)
+void scrub_move(struct scrub_bar *s, double seconds, bool replay)
 {
 	uint64_t by_us = (uint64_t)((seconds < 0 ? -seconds : seconds) * 1e6);
 
@@ -54,7 +54,7 @@ void scrub_move(struct scrub *s, double seconds, bool replay)
 	scrub_go(s, s->at_us > by_us ? s->at_us - by_us : 0);
 }
 
-void scrub_pause(struct scrub *s)
+void scrub_pause(struct scrub_bar *s)
 {
 	if (s->live)
 		s->playing = false;
@@ -63,7 +63,7 @@ void scrub_pause(struct scrub *s)
 	s->live = false;
 }
 
-void scrub_faster(struct scrub *s, bool faster)
+void scrub_faster(struct scrub_bar *s, bool faster)
 {
 	double speed = faster ? s->speed * 2 : s->speed / 2;
 

@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-struct scrub {
+struct scrub_bar {
 	bool live;	/* follows the newest moment */
 	bool playing;	/* otherwise it is paused; ignored if live */
 	double speed;	/* 1: original speed */
@@ -20,15 +20,15 @@ struct scrub {
 };
 
 /* A replay starts playing from its beginning. */
-void scrub_init(struct scrub *s, bool replay);
+void scrub_init(struct scrub_bar *s, bool replay);
 /* Returns the moment to show. */
-uint64_t scrub_tick(struct scrub *s, uint64_t wall_us, uint64_t begin_us, uint64_t end_us);
+uint64_t scrub_tick(struct scrub_bar *s, uint64_t wall_us, uint64_t begin_us, uint64_t end_us);
 /* Moves by this number of seconds. Moving back leaves live mode; reaching the end of a live session
  * returns to it. */
-void scrub_move(struct scrub *s, double seconds, bool replay);
-void scrub_go(struct scrub *s, uint64_t at_us);
-void scrub_pause(struct scrub *s);
+void scrub_move(struct scrub_bar *s, double seconds, bool replay);
+void scrub_go(struct scrub_bar *s, uint64_t at_us);
+void scrub_pause(struct scrub_bar *s);
 /* Doubles or halves the speed, between 1/8 and 64. */
-void scrub_faster(struct scrub *s, bool faster);
+void scrub_faster(struct scrub_bar *s, bool faster);
 
 #endif

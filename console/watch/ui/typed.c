@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-bool typed_split(const char *line, struct typed *ret_typed)
+bool typed_split(const char *line, struct typed_line *ret_typed)
 {
-	struct typed *t = ret_typed;
+	struct typed_line *t = ret_typed;
 	char *words[TYPED_WORDS_MAX];
 	int n = -1;
 

@@ -6,7 +6,7 @@
 
 #define TYPED_WORDS_MAX 128
 
-struct typed {
+struct typed_line {
 	int n; /* without a leading "drover", which users type by habit */
 	const char *words[TYPED_WORDS_MAX + 1]; /* ends with NULL */
 	size_t last;				/* offset of the last word in the line */
@@ -14,6 +14,6 @@ struct typed {
 };
 
 /* Returns false, and no words, if the line is too long or a quote is not closed. */
-bool typed_split(const char *line, struct typed *ret_typed);
+bool typed_split(const char *line, struct typed_line *ret_typed);
 
 #endif

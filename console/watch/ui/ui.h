@@ -36,7 +36,7 @@ struct ui_options {
 struct ui {
 	struct model *model;
 	struct jobs *jobs;
-	struct scrub scrub;
+	struct scrub_bar scrub;
 	uint64_t at_us; /* the shown moment; views ask the model for it */
 	bool read_only; /* also true for a replay */
 	bool replay;

@@ -26,7 +26,7 @@ struct run {
 	const struct source_kind *kind;
 	struct connect_options options;
 	struct source *source;
-	const struct schema *schema;
+	const struct data_schema *schema;
 	const struct data_table *table;
 	struct rows *rows;
 	uint64_t rows_n;
@@ -288,7 +288,7 @@ int main(int argc, char **argv)
 {
 	const char *keep = getenv("KEEP");
 	struct run r = {.options = {.timeout_ms = 60000, .worker = 1}};
-	struct schema *schema;
+	struct data_schema *schema;
 	char version[128];
 	struct err e = {0};
 

@@ -12,20 +12,20 @@
 
 enum { STATUS, LOG };
 
-static struct mailbox *made(void)
+static struct model_mailbox *made(void)
 {
-	struct mailbox *m;
+	struct model_mailbox *m;
 
 	assert_int_equal(mailbox_new(&m, NULL), 0);
 	return m;
 }
 
-static void put(struct mailbox *m, uint32_t node, int label, const char *text)
+static void put(struct model_mailbox *m, uint32_t node, int label, const char *text)
 {
 	mailbox_put(m, node, label, slice_str(text));
 }
 
-static void takes(struct mailbox *m, uint32_t node, const char *text)
+static void takes(struct model_mailbox *m, uint32_t node, const char *text)
 {
 	struct letter *l = mailbox_take(m);
 
@@ -35,14 +35,14 @@ static void takes(struct mailbox *m, uint32_t node, const char *text)
 	free(l);
 }
 
-static bool is_readable(const struct mailbox *m)
+static bool is_readable(const struct model_mailbox *m)
 {
 	return poll(&(struct pollfd){.fd = mailbox_fd(m), .events = POLLIN}, 1, 0) == 1;
 }
 
 static void letters_come_in_their_order(void **state)
 {
-	struct mailbox *m = made();
+	struct model_mailbox *m = made();
 
 	(void)state;
 	put(m, 1, STATUS, "one");
@@ -60,7 +60,7 @@ static void letters_come_in_their_order(void **state)
 /* Node 1's statuses overtake each other; what others said stays. */
 static void when_it_is_full_a_newer_status_overtakes_the_oldest_of_its_node(void **state)
 {
-	struct mailbox *m = made();
+	struct model_mailbox *m = made();
 
 	(void)state;
 	put(m, 2, STATUS, "two");
@@ -80,7 +80,7 @@ static void when_it_is_full_a_newer_status_overtakes_the_oldest_of_its_node(void
 
 static void when_it_is_full_of_others_the_oldest_goes(void **state)
 {
-	struct mailbox *m = made();
+	struct model_mailbox *m = made();
 
 	(void)state;
 	put(m, 1, LOG, "oldest");
@@ -94,7 +94,7 @@ static void when_it_is_full_of_others_the_oldest_goes(void **state)
 
 static void its_bytes_are_bounded_too(void **state)
 {
-	struct mailbox *m = made();
+	struct model_mailbox *m = made();
 	size_t third = MAILBOX_BYTES_MAX / 3;
 	char *large = calloc(1, MAILBOX_BYTES_MAX);
 
@@ -113,7 +113,7 @@ static void its_bytes_are_bounded_too(void **state)
 
 static void its_descriptor_is_readable_until_all_was_taken(void **state)
 {
-	struct mailbox *m = made();
+	struct model_mailbox *m = made();
 
 	(void)state;
 	assert_false(is_readable(m));

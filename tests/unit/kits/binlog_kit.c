@@ -107,7 +107,7 @@ int binlog_replay(struct slice file, struct buf *rows, struct buf *kinds, struct
 	struct migration m = {.source = &side, .databases = {"unused", "shop"}, .databases_n = 2};
 	struct binlog_source source = {
 		.charsets.fetch = fetch, .collation = collation, .check_isolated = check_isolated};
-	struct position start = {.stamp = number_at(file, BINLOG_FIRST_OFFSET)};
+	struct source_position start = {.stamp = number_at(file, BINLOG_FIRST_OFFSET)};
 	struct binlog_decoder *d = binlog_decoder_new(&m, &(struct positions){{start, start}},
 						      &source, describe, NULL);
 	struct source_change change;

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <cmocka.h>
 
-struct schema *schema_of(const char *yaml)
+struct data_schema *schema_of(const char *yaml)
 {
-	struct schema *s = NULL;
+	struct data_schema *s = NULL;
 	struct err e = {0};
 
 	if (schema_parse(&s, slice_str(yaml), "s.yaml", &e))
@@ -16,7 +16,7 @@ struct schema *schema_of(const char *yaml)
 	return s;
 }
 
-struct schema *schema_with(const char *const *columns)
+struct data_schema *schema_with(const char *const *columns)
 {
 	struct buf b;
 
@@ -24,12 +24,12 @@ struct schema *schema_with(const char *const *columns)
 	buf_printf(&b, "tables:\n- name: t\n  columns:\n  - {name: id, data_type: integer}\n");
 	while (*columns)
 		buf_printf(&b, "  - %s\n", *columns++);
-	struct schema *s = schema_of(buf_str(&b));
+	struct data_schema *s = schema_of(buf_str(&b));
 	buf_done(&b);
 	return s;
 }
 
-struct rows *rows_of(const struct schema *s, const char *table, uint64_t seed, uint64_t rows_n)
+struct rows *rows_of(const struct data_schema *s, const char *table, uint64_t seed, uint64_t rows_n)
 {
 	struct rows_options o = {s, seed, rows_n};
 	struct rows *r = NULL;

@@ -11,13 +11,13 @@
 
 /* A schema with one column beside the key, and its rows. */
 struct one {
-	struct schema *s;
+	struct data_schema *s;
 	struct rows *r;
 };
 
 static struct one one_column(const char *column, uint64_t rows_n)
 {
-	struct schema *s = schema_with((const char *const[]){column, NULL});
+	struct data_schema *s = schema_with((const char *const[]){column, NULL});
 
 	return (struct one){s, rows_of(s, "t", 42, rows_n)};
 }
@@ -36,7 +36,7 @@ static void rows_stay_as_they_were(void **state)
 		"2|Nina Yilmaz|nina.yilmaz1@example.org|2025-06-08T11:04:47.717000Z",
 		"3|Felix Henderson|felix.henderson2@example.org|2024-04-28T10:06:17.371000Z",
 	};
-	struct schema *s = schema_of(
+	struct data_schema *s = schema_of(
 		"tables:\n"
 		"- {name: users, columns: {id: int, name: name, email: email, created_at: "
 		"timestamp}}\n"
@@ -60,11 +60,11 @@ static void rows_stay_as_they_were(void **state)
 /* Not on the other tables and columns, nor on who makes it or what was made before. */
 static void a_row_depends_on_seed_name_and_number(void **state)
 {
-	struct schema *a = schema_of("tables:\n"
-				     "- {name: x, columns: {id: int, n: int}}\n");
-	struct schema *b = schema_of("tables:\n"
-				     "- {name: y, columns: {id: int, n: int}}\n"
-				     "- {name: x, columns: {id: int, more: text, n: int}}\n");
+	struct data_schema *a = schema_of("tables:\n"
+					  "- {name: x, columns: {id: int, n: int}}\n");
+	struct data_schema *b = schema_of("tables:\n"
+					  "- {name: y, columns: {id: int, n: int}}\n"
+					  "- {name: x, columns: {id: int, more: text, n: int}}\n");
 	struct rows *ra = rows_of(a, "x", 7, 10), *rb = rows_of(b, "x", 7, 5000000);
 	struct rows *other_table = rows_of(b, "y", 7, 10), *other_seed = rows_of(a, "x", 8, 10);
 	unsigned same = 0;
@@ -193,7 +193,7 @@ static void nulls_have_their_share(void **state)
 
 static void each_version_has_other_values(void **state)
 {
-	struct schema *s = schema_with((const char *const[]){
+	struct data_schema *s = schema_with((const char *const[]){
 		"{name: a, data_type: int}", "{name: b, data_type: name}",
 		"{name: c, data_type: {enum: [x, y, z]}}", "{name: d, data_type: boolean}",
 		"{name: e, data_type: uuid}", "{name: f, data_type: date}",
@@ -227,14 +227,14 @@ static void each_version_has_other_values(void **state)
 
 static void references_hold_keys_that_exist(void **state)
 {
-	struct schema *s = schema_of("tables:\n"
-				     "- {name: a, rows: 50, columns: {id: uuid}}\n"
-				     "- name: b\n"
-				     "  columns:\n"
-				     "  - {name: id, references: a}\n"
-				     "  - {name: other, references: a, skew: 0.9}\n"
-				     "  - {name: parent, references: b}\n"
-				     "  - {name: link, data_type: thing, references: a}\n");
+	struct data_schema *s = schema_of("tables:\n"
+					  "- {name: a, rows: 50, columns: {id: uuid}}\n"
+					  "- name: b\n"
+					  "  columns:\n"
+					  "  - {name: id, references: a}\n"
+					  "  - {name: other, references: a, skew: 0.9}\n"
+					  "  - {name: parent, references: b}\n"
+					  "  - {name: link, data_type: thing, references: a}\n");
 	struct rows *a = rows_of(s, "a", 3, 10), *b = rows_of(s, "b", 3, 50);
 	bool seen[50] = {false};
 
@@ -274,7 +274,7 @@ static void texts_are_cut_at_characters(void **state)
 
 static void assert_refused(const char *yaml, uint64_t rows_n, const char *expected)
 {
-	struct schema *s = schema_of(yaml);
+	struct data_schema *s = schema_of(yaml);
 	struct rows_options o = {s, 1, rows_n};
 	struct rows *r;
 	struct err e = {0};
@@ -323,7 +323,7 @@ static void keys_lead_back_to_their_rows(void **state)
 		uint8_t copy[300];
 		uint64_t found;
 		snprintf(yaml, sizeof yaml, "tables:\n- name: t\n  id: %s\n", keys[i]);
-		struct schema *s = schema_of(yaml);
+		struct data_schema *s = schema_of(yaml);
 		struct rows *r = rows_of(s, "t", 5, 50000), *other = rows_of(s, "t", 6, 100);
 		for (uint64_t row = 0; row < 50000; row += 1 + row / 100) {
 			struct cell key = *rows_key(r, row);
@@ -350,7 +350,7 @@ static void keys_lead_back_to_their_rows(void **state)
 /* PostgreSQL returns a CHAR with spaces up to its length. */
 static void padded_keys_are_found(void **state)
 {
-	struct schema *s = schema_of("tables:\n- {name: t, columns: {id: char(12)}}\n");
+	struct data_schema *s = schema_of("tables:\n- {name: t, columns: {id: char(12)}}\n");
 	struct rows *r = rows_of(s, "t", 1, 100);
 	uint64_t row;
 

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 
-static struct schema *shop;
+static struct data_schema *shop;
 static struct buf text;
 
 /* NULL: one of the values is null. */
@@ -190,7 +190,7 @@ static void what_cannot_be_generated_is_named(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-		struct schema *s = NULL;
+		struct data_schema *s = NULL;
 		struct rows *r = NULL;
 		struct err e = {0};
 		buf_clear(&text);

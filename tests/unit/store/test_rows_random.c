@@ -92,7 +92,7 @@ static const char *const columns[] = {
 };
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
-static struct schema *random_schema(struct prng *random)
+static struct data_schema *random_schema(struct prng *random)
 {
 	struct buf b;
 
@@ -106,7 +106,7 @@ static struct schema *random_schema(struct prng *random)
 			   prng_between(random, 1, 9));
 		buf_printf(&b, "}\n");
 	}
-	struct schema *s = schema_of(buf_str(&b));
+	struct data_schema *s = schema_of(buf_str(&b));
 	buf_done(&b);
 	return s;
 }
@@ -185,7 +185,7 @@ static void values_survive_and_keys_lead_back(void **state)
 	printf("# DROVER_SEED=%llu\n", (unsigned long long)seed);
 	buf_init(&b, 1 << 20);
 	for (int i = 0; i < SCHEMAS; i++) {
-		struct schema *s = random_schema(&random);
+		struct data_schema *s = random_schema(&random);
 		uint64_t rows_n = 1 + prng_below(&random, 1000000);
 		struct rows *r = rows_of(s, "t", prng_next(&random), rows_n);
 		for (int k = 0; k < ROWS_TRIED; k++) {

@@ -191,9 +191,9 @@ static void names_with_an_at_are_for_admins(void **state)
 
 /* --- drover's own --- */
 
-static struct command parse(const char *sql)
+static struct parsed_command parse(const char *sql)
 {
-	struct command c;
+	struct parsed_command c;
 	struct err e = {0};
 
 	assert_int_equal(command_parse(slice_str(sql), &c, &e), 0);
@@ -202,8 +202,9 @@ static struct command parse(const char *sql)
 
 static void users_and_rights_are_statements(void **state)
 {
-	struct command c = parse("CREATE USER IF NOT EXISTS 'al'@'%' IDENTIFIED BY 'it''s' ROLE "
-				 "writer;");
+	struct parsed_command c =
+		parse("CREATE USER IF NOT EXISTS 'al'@'%' IDENTIFIED BY 'it''s' ROLE "
+		      "writer;");
 
 	(void)state;
 	assert_int_equal(c.verb, COMMAND_CREATE_USER);
@@ -265,7 +266,7 @@ static void what_is_not_well_formed_says_what_was_expected(void **state)
 		{"KILL x", "session id"},
 		{"FLUSH TABLES a WITH READ LOCK", "MySQL protocol"},
 	};
-	struct command c;
+	struct parsed_command c;
 	struct err e;
 
 	(void)state;

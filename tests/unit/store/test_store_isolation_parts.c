@@ -251,7 +251,7 @@ static uint64_t name_of(unsigned number)
 static void check_history(size_t names_max, uint64_t oldest, unsigned exact)
 {
 	uint64_t *changed = calloc(HISTORY_ROWS, sizeof *changed);
-	struct history h;
+	struct row_history h;
 
 	assert_non_null(changed);
 	history_setup(&h, names_max);

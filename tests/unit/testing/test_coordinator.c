@@ -44,7 +44,7 @@ static struct coordinator *start(uint32_t workers_n, const char *listen, uint32_
 
 static struct join *come(const struct coordinator *c, const char *worker)
 {
-	struct join_options o = {.address = coordinator_address(c), .worker = worker};
+	struct worker_join_options o = {.address = coordinator_address(c), .worker = worker};
 	struct join *j = NULL;
 	struct err e = {0};
 
@@ -194,9 +194,11 @@ static void without_a_coordinator_a_worker_is_told(void **state)
 	assert_int_equal(join_begin(j, JOIN_MIXED, 300, &e), ERR_UNREACHABLE);
 	assert_non_null(strstr(e.text, "is not responding"));
 	join_free(j);
-	assert_int_equal(join_new(&j, &(struct join_options){"nowhere", "worker-1", NULL}, &e),
+	assert_int_equal(
+		join_new(&j, &(struct worker_join_options){"nowhere", "worker-1", NULL}, &e),
+		ERR_INVALID);
+	assert_int_equal(join_new(&j, &(struct worker_join_options){"a:1", "bob", NULL}, &e),
 			 ERR_INVALID);
-	assert_int_equal(join_new(&j, &(struct join_options){"a:1", "bob", NULL}, &e), ERR_INVALID);
 }
 
 static void one_that_does_not_belong_is_refused(void **state)
@@ -287,7 +289,7 @@ static void the_console_finds_a_running_test(void **state)
 	struct coordinator *c = start(1, NULL, 60000);
 	struct join *j = come(c, "worker-1");
 	char home[] = "/tmp/drover-state.XXXXXX", address[300], command[100];
-	struct mailbox *mailbox;
+	struct model_mailbox *mailbox;
 	struct letter *letter = NULL;
 	uint64_t until_ms = clock_mono_ms() + PATIENCE_MS;
 

@@ -31,7 +31,7 @@ static const char schema_text[] =
 
 #define COLUMNS 12
 
-static struct schema *schema;
+static struct data_schema *schema;
 static const struct data_table *table;
 static struct cell cells[COLUMNS];
 

@@ -30,7 +30,7 @@ static const char schema_text[] =
 
 static const struct cell numbers[] = {{.kind = CELL_INT, .i = -1}, {.kind = CELL_INT, .i = 300}};
 
-static struct schema *schema;
+static struct data_schema *schema;
 static const struct data_table *table;
 static struct cell cells[11];
 

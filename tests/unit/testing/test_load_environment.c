@@ -51,7 +51,7 @@ static int tear_down(void **state)
 
 static void the_tightest_group_of_version_2_counts(void **state)
 {
-	struct environment v;
+	struct run_environment v;
 	struct result_environment r;
 
 	(void)state;
@@ -77,7 +77,7 @@ static void the_tightest_group_of_version_2_counts(void **state)
 
 static void version_1_and_no_limits_are_read(void **state)
 {
-	struct environment v;
+	struct run_environment v;
 
 	(void)state;
 	put("/proc/self/cgroup", "4:memory:/docker/abc\n3:cpu,cpuacct:/docker/abc\n2:cpuset:/x\n");
@@ -101,7 +101,7 @@ static void a_directory_in_memory_is_told(void **state)
 	char *text = NULL;
 	size_t n;
 	FILE *f = open_memstream(&text, &n);
-	struct environment v;
+	struct run_environment v;
 
 	(void)state;
 	environment_read(&v, root, dirs, 2);

@@ -10,7 +10,7 @@
 
 static void slots_keep_their_distance(void **state)
 {
-	struct pace p;
+	struct load_pace p;
 
 	(void)state;
 	pace_start(&p, 30000, START_US); /* a gap that is no whole number of microseconds */
@@ -23,7 +23,7 @@ static void slots_keep_their_distance(void **state)
 
 static void no_slot_is_dropped_however_late(void **state)
 {
-	struct pace p;
+	struct load_pace p;
 
 	(void)state;
 	pace_start(&p, 1000, START_US);
@@ -41,9 +41,9 @@ static void no_slot_is_dropped_however_late(void **state)
 static void slots_left_at_the_end_count_with_their_wait(void **state)
 {
 	static const double rates[] = {100, 7777, 1e9};
-	static struct tally t;
+	static struct load_tally t;
 	static struct hist h;
-	struct pace p;
+	struct load_pace p;
 
 	(void)state;
 	for (size_t i = 0; i < sizeof rates / sizeof rates[0]; i++) {
@@ -62,7 +62,7 @@ static void slots_left_at_the_end_count_with_their_wait(void **state)
 
 static void without_a_rate_nothing_is_planned(void **state)
 {
-	struct pace p;
+	struct load_pace p;
 
 	(void)state;
 	pace_start(&p, 0, START_US);
@@ -72,7 +72,7 @@ static void without_a_rate_nothing_is_planned(void **state)
 
 static void an_interval_has_its_own_latencies(void **state)
 {
-	static struct tally t;
+	static struct load_tally t;
 	static struct hist all, recent;
 	struct tally_caller callers[3];
 	struct load_counts sum = {0};

@@ -54,8 +54,8 @@ static int be_worker(int argc, char **argv)
 {
 	const char *as = given(argc, argv, "--as"),
 		   *metrics_path = given(argc, argv, "--metrics-output");
-	struct join_options o = {given(argc, argv, "--coordinator"),
-				 given(argc, argv, "--worker-id"), worker_stopped};
+	struct worker_join_options o = {given(argc, argv, "--coordinator"),
+					given(argc, argv, "--worker-id"), worker_stopped};
 	struct result *r = calloc(1, sizeof *r);
 	char mark[4200];
 	struct join *j = NULL;

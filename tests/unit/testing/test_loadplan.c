@@ -218,10 +218,10 @@ static struct plan_options options(const char *source, const char *preset)
 	};
 }
 
-static struct plan *make(const struct plan_options *o)
+static struct deploy_plan *make(const struct plan_options *o)
 {
 	struct err e = {0};
-	struct plan *p = NULL;
+	struct deploy_plan *p = NULL;
 
 	if (plan_make(&p, o, &e))
 		fail_msg("%s", e.text);
@@ -256,7 +256,7 @@ static void both_platforms_run_the_same_commands(void **state)
 		struct err e = {0};
 		struct buf compose;
 		o.worker_flags = flags;
-		struct plan *p = make(&o);
+		struct deploy_plan *p = make(&o);
 		buf_init(&compose, WRITE_BYTES_MAX);
 		assert_int_equal(compose_write_plan(p, &user, &compose, &e), 0);
 		assert_int_equal(kubernetes_write_plan(p, "secret", &k, &e), 0);
@@ -299,7 +299,7 @@ static bool has_word(const struct plan_service *s, const char *word)
 static void settings_fit_the_memory(void **state)
 {
 	struct plan_options o = options("postgresql", "small");
-	struct plan *p = make(&o);
+	struct deploy_plan *p = make(&o);
 
 	(void)state;
 	assert_int_equal(p->services[0].memory_bytes, 512 * MIB);
@@ -322,7 +322,7 @@ static void data_in_memory_comes_on_top(void **state)
 
 	(void)state;
 	o.tmpfs = true;
-	struct plan *p = make(&o);
+	struct deploy_plan *p = make(&o);
 	assert_int_equal(p->services[0].memory_bytes, 2 * GIB);
 	assert_true(has_word(&p->services[0], "--shared_buffers=256MB"));
 	assert_true(has_word(&p->services[0], "--max_wal_size=128MB"));
@@ -332,7 +332,7 @@ static void data_in_memory_comes_on_top(void **state)
 static void a_database_gets_what_it_needs_to_start(void **state)
 {
 	struct plan_options o = options("neo4j", "small");
-	struct plan *p = make(&o);
+	struct deploy_plan *p = make(&o);
 
 	(void)state;
 	assert_int_equal(p->services[0].memory_bytes, GIB);
@@ -350,7 +350,7 @@ static void only_databases_with_a_log_in_have_a_secret(void **state)
 	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		struct plan_options o = options(without[i], "small");
-		struct plan *p = make(&o);
+		struct deploy_plan *p = make(&o);
 		assert_false(p->secret);
 		plan_free(p);
 	}
@@ -365,7 +365,7 @@ static void the_most_workers_fit(void **state)
 
 	(void)state;
 	o.workers = PLAN_WORKERS_MAX;
-	struct plan *p = make(&o);
+	struct deploy_plan *p = make(&o);
 	buf_init(&b, WRITE_BYTES_MAX);
 	assert_int_equal(compose_write_plan(p, &user, &b, &e), 0);
 	buf_done(&b);

@@ -24,7 +24,7 @@
 /* --- rows --- */
 
 struct rows {
-	const struct schema *schema;
+	const struct data_schema *schema;
 	uint32_t table;
 	uint64_t n;
 	struct cell cells[2];
@@ -105,7 +105,7 @@ static struct {
 	atomic_bool stopped;
 } db;
 
-static struct schema schema;
+static struct data_schema schema;
 
 static unsigned chance(void)
 {
@@ -343,7 +343,7 @@ static int set_up(void **state)
 	memset(&db, 0, sizeof db);
 	pthread_mutex_init(&db.lock, NULL);
 	db.random = 42;
-	schema = (struct schema){.tables = tables, .tables_n = TABLES};
+	schema = (struct data_schema){.tables = tables, .tables_n = TABLES};
 	snprintf(dir, sizeof dir, "/tmp/test_loadtest_XXXXXX");
 	assert_non_null(mkdtemp(dir));
 	for (int i = 0; i < 3; i++)

@@ -16,15 +16,15 @@
 
 static void both_spellings_give_the_same(void **state)
 {
-	struct schema *a = schema_of("tables:\n"
-				     "- name: users\n"
-				     "  primary_key: id\n"
-				     "  columns:\n"
-				     "  - {name: id, data_type: bigint}\n"
-				     "  - {name: code, data_type: varchar(20)}\n"
-				     "  - name: state\n"
-				     "    data_type: {enum: [on, off]}\n");
-	struct schema *b =
+	struct data_schema *a = schema_of("tables:\n"
+					  "- name: users\n"
+					  "  primary_key: id\n"
+					  "  columns:\n"
+					  "  - {name: id, data_type: bigint}\n"
+					  "  - {name: code, data_type: varchar(20)}\n"
+					  "  - name: state\n"
+					  "    data_type: {enum: [on, off]}\n");
+	struct data_schema *b =
 		schema_of("version: 1\n"
 			  "tables:\n"
 			  "- name: users\n"
@@ -136,7 +136,7 @@ static void mistakes_are_named_with_their_line(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-		struct schema *s;
+		struct data_schema *s;
 		struct err e = {0};
 		struct buf b;
 		buf_init(&b, 1 << 16);
@@ -159,7 +159,7 @@ static void files_of_other_programs_are_read(void **state)
 	static const char plain[] = HEAD "  - {name: a, data_type: text}\n";
 	char wide[2 * sizeof plain + 2] = "\xff\xfe", lines[2 * sizeof plain + 3] = "\xef\xbb\xbf";
 	size_t w = 2, l = 3;
-	struct schema *s;
+	struct data_schema *s;
 
 	(void)state;
 	for (const char *c = plain; *c; c++) {
@@ -179,8 +179,8 @@ static void files_of_other_programs_are_read(void **state)
 
 static void aliases_and_merges_are_understood(void **state)
 {
-	struct schema *s = schema_of(HEAD "  - &a {name: a, data_type: varchar, length: 7}\n"
-					  "  - {<<: *a, name: b}\n");
+	struct data_schema *s = schema_of(HEAD "  - &a {name: a, data_type: varchar, length: 7}\n"
+					       "  - {<<: *a, name: b}\n");
 	struct err e = {0};
 	struct buf b;
 
@@ -205,8 +205,8 @@ static void aliases_and_merges_are_understood(void **state)
 
 static void names_may_be_any_visible_text(void **state)
 {
-	struct schema *s = schema_of("tables:\n- name: \"o'rders; DROP \\\"x\\\"\"\n"
-				     "  columns: {id: int, no: text, 'größe (cm)': int}\n");
+	struct data_schema *s = schema_of("tables:\n- name: \"o'rders; DROP \\\"x\\\"\"\n"
+					  "  columns: {id: int, no: text, 'größe (cm)': int}\n");
 
 	(void)state;
 	assert_string_equal(s->tables[0].name, "o'rders; DROP \"x\"");
@@ -217,15 +217,15 @@ static void names_may_be_any_visible_text(void **state)
 
 static void references_take_over_the_type(void **state)
 {
-	struct schema *s = schema_of("tables:\n"
-				     "- {name: a, columns: [{name: id, references: b}]}\n"
-				     "- {name: b, columns: [{name: id, references: c}]}\n"
-				     "- {name: c, columns: [{name: id, data_type: uuid}]}\n"
-				     "- name: d\n"
-				     "  columns:\n"
-				     "  - {name: id, data_type: int}\n"
-				     "  - {name: a_id, data_type: uuid}\n"  /* by its name */
-				     "  - {name: b_id, data_type: int}\n"); /* another type */
+	struct data_schema *s = schema_of("tables:\n"
+					  "- {name: a, columns: [{name: id, references: b}]}\n"
+					  "- {name: b, columns: [{name: id, references: c}]}\n"
+					  "- {name: c, columns: [{name: id, data_type: uuid}]}\n"
+					  "- name: d\n"
+					  "  columns:\n"
+					  "  - {name: id, data_type: int}\n"
+					  "  - {name: a_id, data_type: uuid}\n"	 /* by its name */
+					  "  - {name: b_id, data_type: int}\n"); /* another type */
 
 	(void)state;
 	assert_int_equal(s->tables[0].columns[0].type.kind, DATA_UUID);
@@ -237,7 +237,7 @@ static void references_take_over_the_type(void **state)
 
 static void files_that_cannot_be_read_are_named(void **state)
 {
-	struct schema *s;
+	struct data_schema *s;
 	struct err e = {0};
 
 	(void)state;
@@ -252,7 +252,7 @@ static void files_that_cannot_be_read_are_named(void **state)
 static void the_examples_have_every_type(void **state)
 {
 	bool seen[DATA_KINDS_N] = {false};
-	struct schema *s;
+	struct data_schema *s;
 	struct err e = {0};
 
 	(void)state;
@@ -278,7 +278,7 @@ static void want_of_memory_is_an_error(void **state)
 	static const char text[] = HEAD "  - {name: a, data_type: {enum: [x, y]}}\n"
 					"  - {name: b, data_type: {array: int}}\n"
 					"  - {name: c, references: t}\n";
-	struct schema *s = NULL;
+	struct data_schema *s = NULL;
 	struct err e;
 
 	(void)state;

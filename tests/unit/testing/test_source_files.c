@@ -24,7 +24,7 @@ static const char schema_text[] =
 	" [\"\", \"a,b\", \"say \\\"hi\\\"\", \"two\\nlines\", \" \", \"50;50\"]}}\n"
 	"      - {name: note, data_type: text, nullable: false}\n";
 
-static struct schema *schema;
+static struct data_schema *schema;
 static struct rows *rows;
 static const struct data_table *users;
 static char directory[64];

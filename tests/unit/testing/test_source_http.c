@@ -104,8 +104,9 @@ static void requests_and_answers_arrive_whole(void **state)
 		"HTTP/1.1 404 Not Found\r\nContent-Length: 2\r\n\r\nno",
 		NULL,
 	};
-	struct http_request post = {"/some/path?a=b", slice_str("{\"b\":\"c\"}"), {"X-Key: seven"}};
-	struct http_request get = {.path = "/"};
+	struct http_client_request post = {
+		"/some/path?a=b", slice_str("{\"b\":\"c\"}"), {"X-Key: seven"}};
+	struct http_client_request get = {.path = "/"};
 	struct buf body;
 	unsigned status = 0;
 	uint64_t sent = 0;
@@ -143,7 +144,7 @@ static void a_request_is_never_sent_twice(void **state)
 		"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nthird",
 		NULL,
 	};
-	struct http_request post = {"/", slice_str("{}"), {0}};
+	struct http_client_request post = {"/", slice_str("{}"), {0}};
 	struct buf body;
 	struct err e = {0};
 	unsigned status;
@@ -169,7 +170,7 @@ static void failures_say_whether_it_was_sent(void **state)
 		"HTTP/1.1 200 OK\r\nContent-Length: 12\r\n\r\nmore than 10",
 		NULL,
 	};
-	struct http_request post = {"/", slice_str("{}"), {0}};
+	struct http_client_request post = {"/", slice_str("{}"), {0}};
 	struct buf body;
 	struct err e = {0};
 	unsigned status;

@@ -52,7 +52,7 @@ static struct library library = {
 
 static void *cluster;
 static char address[100];
-static struct schema *schema;
+static struct data_schema *schema;
 static struct rows *rows;
 
 static const char schema_text[] = "tables:\n"

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-static struct schema *schema;
+static struct data_schema *schema;
 static struct buf b;
 
 static const struct data_table *read_table(const char *yaml)

@@ -20,7 +20,7 @@
 #define ONE(keys) "operations:\n- name: o\n  " keys "\n"
 #define WITH(parameter) ONE("sql: SELECT :p\n  parameters:\n    p: " parameter)
 
-static struct schema *schema;
+static struct data_schema *schema;
 static struct err e;
 
 static struct {
@@ -78,7 +78,7 @@ static int control(struct sql_link *l, enum sql_control what, struct err *error)
 static const struct sql_protocol protocol = {set_isolation, prepare, execute, control};
 static struct sql_link connection;
 
-static int read_for(struct sql_workload **ret, struct slice text, const struct schema *s,
+static int read_for(struct sql_workload **ret, struct slice text, const struct data_schema *s,
 		    const char *target, const char *address)
 {
 	int fd = memfd_create("workload", 0);

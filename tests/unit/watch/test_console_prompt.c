@@ -93,7 +93,7 @@ static const char *open_view(void)
 
 static void a_line_is_cut_into_words_as_a_shell_does(void **state)
 {
-	struct typed t;
+	struct typed_line t;
 
 	(void)state;
 	assert_true(typed_split(" drover sql  -e 'SELECT 1; --' \"a \\\"b\\\"\" c\\ d ", &t));

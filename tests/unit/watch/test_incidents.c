@@ -57,10 +57,10 @@ static void check(const char *absent, const char *wanted, const struct line *lin
 {
 	static struct model_kit kit;
 	struct model *m = model_new();
-	struct timeline t = {.from_us = FROM_US,
-			     .to_us = MODEL_KIT_BEGIN_US,
-			     .absent = {absent},
-			     .absent_n = absent != NULL};
+	struct incident_timeline t = {.from_us = FROM_US,
+				      .to_us = MODEL_KIT_BEGIN_US,
+				      .absent = {absent},
+				      .absent_n = absent != NULL};
 	struct incident in;
 	struct buf b;
 

@@ -25,7 +25,7 @@ static char *text_of(const struct buf *b)
 	return strndup(b->len ? (const char *)b->data : "", b->len);
 }
 
-static void take_end(void *ctx, const struct job *job)
+static void take_end(void *ctx, const struct ui_job *job)
 {
 	(void)ctx;
 	free(ended.out);

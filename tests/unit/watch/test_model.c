@@ -39,7 +39,8 @@ static int end(void **state)
 }
 
 /* How many events there are of that kind; *ret_last: the newest. */
-static unsigned events(const struct model *m, enum event_kind kind, const struct event **ret_last)
+static unsigned events(const struct model *m, enum event_kind kind,
+		       const struct model_event **ret_last)
 {
 	unsigned n = 0;
 
@@ -54,7 +55,7 @@ static unsigned events(const struct model *m, enum event_kind kind, const struct
 
 static void wanted(const struct model *m, enum event_kind kind, unsigned n, const char *text)
 {
-	const struct event *last = NULL;
+	const struct model_event *last = NULL;
 	unsigned got = events(m, kind, &last);
 
 	if (got != n || (n && strcmp(last->text, text) != 0))
@@ -95,7 +96,7 @@ static void a_story_is_told_by_its_events(void **state)
 	(void)state;
 	model_kit_story(m);
 	for (size_t i = 0; i < model_events(m) && at < n; i++) {
-		const struct event *e = model_event(m, i);
+		const struct model_event *e = model_event(m, i);
 		uint64_t s = (e->at_us - MODEL_KIT_BEGIN_US) / SECOND_US;
 		if (e->kind == told[at].kind && strcmp(e->text, told[at].text) == 0 &&
 		    s >= told[at].s && s <= told[at].s + 1)

@@ -84,7 +84,7 @@ static void line_is(const struct rig *rig, int y, const char *wanted)
 /* The newest command that was begun; "": none. */
 static void begun(const struct rig *rig, const char *wanted)
 {
-	const struct job *job, *newest = NULL;
+	const struct ui_job *job, *newest = NULL;
 
 	for (size_t i = 0; (job = jobs_at(rig->jobs, i)); i++)
 		newest = job;
@@ -211,7 +211,7 @@ static void nothing_is_done_to_a_recording(void **state)
 static void the_end_of_a_recording_is_followed_while_it_loads(void **state)
 {
 	struct rig *rig = *state;
-	struct scrub *s = &rig->ui->scrub;
+	struct scrub_bar *s = &rig->ui->scrub;
 	const uint64_t second_us = 1000000;
 
 	rig->ui->replay = true;

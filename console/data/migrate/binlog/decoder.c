@@ -116,7 +116,7 @@ void binlog_decoder_reconnect(struct binlog_decoder *d)
 	d->events.checksums = false;
 }
 
-struct position binlog_decoder_position(const struct binlog_decoder *d)
+struct source_position binlog_decoder_position(const struct binlog_decoder *d)
 {
 	return d->events.before;
 }
@@ -404,7 +404,7 @@ static int pass_positions(struct binlog_decoder *d, struct err *e)
 	const struct binlog_events *s = &d->events;
 
 	for (size_t i = 0; i < d->m->databases_n; i++) {
-		struct position from = d->from.of[i];
+		struct source_position from = d->from.of[i];
 		bool passes = !(d->active & BIT(i)) && position_compare(from, s->after) < 0;
 		if ((passes &&
 		     (position_compare(from, s->before) || d->transaction.extent != OUTSIDE)) ||

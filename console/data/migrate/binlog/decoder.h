@@ -46,6 +46,6 @@ void binlog_decoder_reconnect(struct binlog_decoder *d);
 /* Returns an enum binlog_step, or an error. */
 int binlog_decoder_next(struct binlog_decoder *d, struct source_change *ret_change, struct err *e);
 /* Where the last event begins. */
-struct position binlog_decoder_position(const struct binlog_decoder *d);
+struct source_position binlog_decoder_position(const struct binlog_decoder *d);
 
 #endif

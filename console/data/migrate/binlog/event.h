@@ -64,7 +64,7 @@ struct binlog_event {
 struct binlog_events {
 	struct slice input; /* one raw event; set it when binlog_events_next() has returned 0 */
 	/* Around the last event, or the compressed transaction that it is in. */
-	struct position before, after;
+	struct source_position before, after;
 	bool checksums; /* false until a connection has sent its first format description */
 	/* Private: */
 	struct ZSTD_DCtx_s *zstd;

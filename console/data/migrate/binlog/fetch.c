@@ -62,7 +62,7 @@ static int send_request(struct remote *r, const char *file, uint64_t offset, uns
 	return rc;
 }
 
-static int request_log(struct remote *r, struct position from, unsigned flags, struct err *e)
+static int request_log(struct remote *r, struct source_position from, unsigned flags, struct err *e)
 {
 	struct remote_rows files;
 	size_t i = 0;
@@ -102,7 +102,7 @@ static int read_event(struct remote *r, struct slice *ret_event, struct err *e)
 	return 0;
 }
 
-int binlog_fetch_stamp(const struct side *server, struct position *at, struct err *e)
+int binlog_fetch_stamp(const struct side *server, struct source_position *at, struct err *e)
 {
 	struct remote r = {.side = server};
 	struct slice event = {0};
@@ -157,7 +157,7 @@ static void release(struct binlog_fetch *f)
 	free(f);
 }
 
-int binlog_fetch_open(const struct side *server, struct position from,
+int binlog_fetch_open(const struct side *server, struct source_position from,
 		      struct binlog_fetch **ret_fetch, struct err *e)
 {
 	struct binlog_fetch *f = malloc(sizeof *f);

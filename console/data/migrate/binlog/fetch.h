@@ -16,7 +16,7 @@ struct binlog_fetch;
 
 /* The first two events name and describe the file. The protocol cannot begin beyond 4 GiB, so for
  * such a position the whole file follows. */
-int binlog_fetch_open(const struct side *server, struct position from,
+int binlog_fetch_open(const struct side *server, struct source_position from,
 		      struct binlog_fetch **ret_fetch, struct err *e);
 void binlog_fetch_close(struct binlog_fetch *f);
 
@@ -25,6 +25,6 @@ int binlog_fetch_next(struct binlog_fetch *f, uint64_t until_ms, struct slice *r
 		      struct err *e);
 
 /* Sets at->stamp to the time at which the file was created. */
-int binlog_fetch_stamp(const struct side *server, struct position *at, struct err *e);
+int binlog_fetch_stamp(const struct side *server, struct source_position *at, struct err *e);
 
 #endif

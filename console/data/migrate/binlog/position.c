@@ -25,24 +25,24 @@ int binlog_identify(struct remote *source, char ret_identity[MIGRATION_IDENTITY_
 	return rc;
 }
 
-static int ask_end(struct remote *r, struct position *ret_at, struct err *e)
+static int ask_end(struct remote *r, struct source_position *ret_at, struct err *e)
 {
 	bool renamed = r->side->flavor == FLAVOR_MYSQL && r->side->version >= 80200;
 	struct remote_rows rows;
 	int rc = remote_query(r, &rows, e,
 			      renamed ? "SHOW BINARY LOG STATUS" : "SHOW MASTER STATUS");
 
-	*ret_at = (struct position){.file = binlog_file_number(remote_cell(&rows, 0, 0)),
-				    .offset = remote_number(&rows, 0, 1)};
+	*ret_at = (struct source_position){.file = binlog_file_number(remote_cell(&rows, 0, 0)),
+					   .offset = remote_number(&rows, 0, 1)};
 	remote_rows_done(&rows);
 	return rc;
 }
 
 /* A stamp costs a connection, so the last one is reused while its file grows. If it is outdated,
  * the position is refused later. */
-static int add_stamp(const struct side *server, struct position *at, struct err *e)
+static int add_stamp(const struct side *server, struct source_position *at, struct err *e)
 {
-	static thread_local struct position last;
+	static thread_local struct source_position last;
 	static thread_local const struct side *last_server;
 
 	if (server == last_server && at->file == last.file && at->offset >= last.offset)
@@ -54,7 +54,7 @@ static int add_stamp(const struct side *server, struct position *at, struct err 
 	return 0;
 }
 
-static void set_all(const struct migration *m, struct position at, struct positions *ret_all)
+static void set_all(const struct migration *m, struct source_position at, struct positions *ret_all)
 {
 	*ret_all = (struct positions){0};
 	for (size_t i = 0; i < m->databases_n; i++)
@@ -73,12 +73,12 @@ static int await_galera(struct remote *r, struct err *e)
 int binlog_end(const struct migration *m, struct remote *source, struct positions *ret_end,
 	       struct err *e)
 {
-	struct position at;
+	struct source_position at;
 
 	if (await_galera(source, e) || ask_end(source, &at, e) || add_stamp(source->side, &at, e)) {
 		if (e->code != ERR_AUTH || m->follows)
 			return e->code;
-		at = (struct position){0};
+		at = (struct source_position){0};
 	}
 	set_all(m, at, ret_end);
 	return 0;
@@ -117,7 +117,8 @@ static int put_table_locks(const struct migration *m, struct remote *r, struct b
 }
 
 static int begin_with_table_locks(const struct migration *m, struct remote *source,
-				  struct remote *locker, struct position *ret_at, struct err *e)
+				  struct remote *locker, struct source_position *ret_at,
+				  struct err *e)
 {
 	struct buf before, after;
 	int rc = 0;
@@ -138,7 +139,8 @@ static int begin_with_table_locks(const struct migration *m, struct remote *sour
 
 /* A flush blocks the tables of a running statement until that ends, even if the flush times out. */
 static int begin_with_global_lock(const struct migration *m, struct remote *source,
-				  struct remote *locker, struct position *ret_at, struct err *e)
+				  struct remote *locker, struct source_position *ret_at,
+				  struct err *e)
 {
 	uint64_t slow;
 
@@ -156,8 +158,8 @@ static int begin_with_global_lock(const struct migration *m, struct remote *sour
 }
 
 /* Alternates between the two kinds of lock. ERR_AUTH: the user may take neither. */
-static int begin_in_mysql(const struct migration *m, struct remote *source, struct position *ret_at,
-			  struct err *e)
+static int begin_in_mysql(const struct migration *m, struct remote *source,
+			  struct source_position *ret_at, struct err *e)
 {
 	bool denied[2] = {false, false};
 
@@ -192,9 +194,9 @@ static int begin_in_mysql(const struct migration *m, struct remote *source, stru
 
 /* All sessions report these variables through one buffer, so a concurrent SHOW STATUS can falsify
  * them. They are read until they repeat. */
-static int begin_in_mariadb(struct remote *source, struct position *ret_at, struct err *e)
+static int begin_in_mariadb(struct remote *source, struct source_position *ret_at, struct err *e)
 {
-	struct position last = {0};
+	struct source_position last = {0};
 
 	if (begin(source, e))
 		return e->code;
@@ -202,8 +204,9 @@ static int begin_in_mariadb(struct remote *source, struct position *ret_at, stru
 		struct remote_rows rows;
 		if (remote_query(source, &rows, e, "SHOW STATUS LIKE 'binlog_snapshot_%%'"))
 			return e->code;
-		*ret_at = (struct position){.file = binlog_file_number(remote_cell(&rows, 0, 1)),
-					    .offset = remote_number(&rows, 1, 1)};
+		*ret_at = (struct source_position){
+			.file = binlog_file_number(remote_cell(&rows, 0, 1)),
+			.offset = remote_number(&rows, 1, 1)};
 		remote_rows_done(&rows);
 		repeats = position_compare(*ret_at, last) ? 0 : repeats + 1;
 		if (repeats == 3)
@@ -216,7 +219,7 @@ static int begin_in_mariadb(struct remote *source, struct position *ret_at, stru
 int binlog_snapshot(const struct migration *m, struct remote *source, struct positions *ret_at,
 		    struct err *e)
 {
-	struct position at = {0};
+	struct source_position at = {0};
 
 	if (binlog_end(m, source, ret_at, e))
 		return e->code;
@@ -230,7 +233,7 @@ int binlog_snapshot(const struct migration *m, struct remote *source, struct pos
 	if (rc == 0) {
 		rc = add_stamp(source->side, &at, e);
 	} else if (rc == ERR_AUTH && !m->follows) {
-		at = (struct position){0};
+		at = (struct source_position){0};
 		rc = lock_other_engines(m, e) ? e->code : begin(source, e);
 	}
 	set_all(m, at, ret_at);

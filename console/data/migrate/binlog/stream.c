@@ -17,7 +17,7 @@ struct stream {
 	changes_describe *describe;
 	void *ctx;
 	struct positions reached;
-	struct position start; /* where the decoder's first event is */
+	struct source_position start; /* where the decoder's first event is */
 	struct binlog_fetch *fetch;
 	struct binlog_decoder *decoder;
 
@@ -130,7 +130,7 @@ static int read_settings(struct stream *s, struct err *e)
 	return 0;
 }
 
-static int fetch_from(struct stream *s, struct position from, struct err *e)
+static int fetch_from(struct stream *s, struct source_position from, struct err *e)
 {
 	binlog_fetch_close(s->fetch);
 	s->fetch = NULL;
@@ -171,7 +171,7 @@ static void close_stream(struct changes *c)
 	free(s);
 }
 
-static int stopped(const struct stream *s, struct position at, struct err *e)
+static int stopped(const struct stream *s, struct source_position at, struct err *e)
 {
 	struct err cause = *e;
 
@@ -186,7 +186,7 @@ static int open_stream(const struct migration *m, const struct positions *from,
 		       changes_describe *describe, void *ctx, struct changes **ret_changes,
 		       struct err *e)
 {
-	struct position start = from->of[0];
+	struct source_position start = from->of[0];
 
 	for (size_t i = 1; i < m->databases_n; i++) {
 		if (position_compare(from->of[i], start) < 0)
@@ -217,15 +217,16 @@ static int next_change(struct changes *c, uint32_t wait_ms, struct source_change
 	int rc;
 
 	while ((rc = binlog_decoder_next(s->decoder, change, e)) != BINLOG_HAS_CHANGE) {
-		struct position at = binlog_decoder_position(s->decoder);
+		struct source_position at = binlog_decoder_position(s->decoder);
 		struct slice event = {0};
 
 		if (rc == BINLOG_NEEDS_HISTORY)
 			rc = start_earlier(s, e);
 		if (rc == 0 && clock_mono_ms() < until_ms + SKIPPING_MS &&
 		    (rc = binlog_fetch_next(s->fetch, until_ms, &event, e)) == ERR_CORRUPT)
-			rc = fetch_from(s, (struct position){at.file + 1, BINLOG_FIRST_OFFSET, 0},
-					e);
+			rc = fetch_from(
+				s, (struct source_position){at.file + 1, BINLOG_FIRST_OFFSET, 0},
+				e);
 		if (rc)
 			return stopped(s, at, e);
 		if (!event.p) {

@@ -122,7 +122,8 @@ int cluster_log_end(const struct migration *m, struct remote *source, struct pos
 	for (size_t i = 0; i < m->databases_n; i++) {
 		if (cluster_log_recent(m, i, &data, e))
 			return e->code;
-		end.of[i] = (struct position){.offset = data.index, .stamp = databases[i].id};
+		end.of[i] =
+			(struct source_position){.offset = data.index, .stamp = databases[i].id};
 	}
 	*ret_end = end;
 	return 0;
@@ -130,7 +131,7 @@ int cluster_log_end(const struct migration *m, struct remote *source, struct pos
 
 /* A snapshot's index is that of its database's last change, which may have left the log long ago.
  * Then the earlier end of the group's log, in *at, stands for the same state. */
-static int locate_snapshot(struct remote *source, const char *database, struct position *at,
+static int locate_snapshot(struct remote *source, const char *database, struct source_position *at,
 			   struct err *e)
 {
 	struct remote_rows index;

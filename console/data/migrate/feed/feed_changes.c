@@ -251,7 +251,7 @@ static void take_commit(struct feed *f, struct source_change *c)
 
 	c->kind = SOURCE_COMMIT;
 	c->databases = UINT64_C(1) << i;
-	c->position = (struct position){.offset = f->index, .stamp = f->from.of[i].stamp};
+	c->position = (struct source_position){.offset = f->index, .stamp = f->from.of[i].stamp};
 	c->time_us = f->time_us;
 	f->uncommitted &= ~c->databases;
 }

@@ -11,21 +11,21 @@
 #define LAYOUTS_MAX 256 /* when the cache is full, it is emptied */
 #define NOWHERE UINT32_MAX
 
-struct field {
+struct decoded_field {
 	struct my_type type;
 	uint32_t from; /* its place in a whole row, which the rowid follows */
 };
 
 /* Where a table's records have the columns of its relation. */
-struct layout {
+struct record_layout {
 	const struct relation *relation;
 	struct slice definition;
 	uint32_t whole_n;
-	struct field *fields;
+	struct decoded_field *fields;
 };
 
 struct row_decoder {
-	struct layout layouts[LAYOUTS_MAX];
+	struct record_layout layouts[LAYOUTS_MAX];
 	size_t layouts_n;
 	struct ast_memory layout_memory, row_memory;
 	struct buf space;
@@ -91,7 +91,7 @@ static int read_type(struct row_decoder *d, const struct relation_column *c,
 	return 0;
 }
 
-static bool place(struct layout *l, struct slice name, uint32_t from)
+static bool place(struct record_layout *l, struct slice name, uint32_t from)
 {
 	for (size_t i = 0; i < l->relation->columns_n; i++) {
 		if (l->fields[i].from == NOWHERE &&
@@ -112,11 +112,11 @@ static int differs(const struct relation *t, struct slice column, struct err *e)
 }
 
 static int make_layout(struct row_decoder *d, const struct relation *t,
-		       const struct record_table *logged, struct layout *l, struct err *e)
+		       const struct record_table *logged, struct record_layout *l, struct err *e)
 {
-	*l = (struct layout){.relation = t,
-			     .definition = ast_keep(&d->layout_memory, logged->definition),
-			     .whole_n = record_whole_n(logged)};
+	*l = (struct record_layout){.relation = t,
+				    .definition = ast_keep(&d->layout_memory, logged->definition),
+				    .whole_n = record_whole_n(logged)};
 	l->fields = ast_allocate(&d->layout_memory, t->columns_n * sizeof *l->fields);
 	if (!l->fields || !l->definition.p)
 		return no_memory(e);
@@ -138,10 +138,10 @@ static int make_layout(struct row_decoder *d, const struct relation *t,
 }
 
 /* NULL: an error. */
-static const struct layout *find_layout(struct row_decoder *d, const struct relation *t,
-					const struct record_table *logged, struct err *e)
+static const struct record_layout *find_layout(struct row_decoder *d, const struct relation *t,
+					       const struct record_table *logged, struct err *e)
 {
-	for (const struct layout *l = d->layouts; l < d->layouts + d->layouts_n; l++) {
+	for (const struct record_layout *l = d->layouts; l < d->layouts + d->layouts_n; l++) {
 		if (l->relation == t && slice_eq(l->definition, logged->definition) &&
 		    l->whole_n == record_whole_n(logged))
 			return l;
@@ -193,8 +193,8 @@ static bool convert(struct row_decoder *d, const struct my_type *type, struct va
 }
 
 /* Leaves *ret_row as it is if the row is withheld. */
-static int convert_row(struct row_decoder *d, const struct layout *l, const struct value *whole,
-		       const struct slice **ret_row, struct err *e)
+static int convert_row(struct row_decoder *d, const struct record_layout *l,
+		       const struct value *whole, const struct slice **ret_row, struct err *e)
 {
 	const struct relation *t = l->relation;
 	struct slice *row = ast_allocate(&d->row_memory, t->columns_n * sizeof *row);
@@ -204,7 +204,7 @@ static int convert_row(struct row_decoder *d, const struct layout *l, const stru
 		return no_memory(e);
 	for (size_t i = 0; i < t->columns_n; i++) {
 		const struct relation_column *c = &t->columns[i];
-		const struct field *f = &l->fields[i];
+		const struct decoded_field *f = &l->fields[i];
 		row[i] = slice_of(NULL, 0);
 		if (c->generated || (c->nullable && whole[f->from].type == VALUE_NULL))
 			continue;
@@ -234,7 +234,7 @@ static bool are_equal(const struct slice *a, const struct slice *b, size_t n)
 	return true;
 }
 
-static uint64_t hash_of(const struct layout *l, const struct value *whole)
+static uint64_t hash_of(const struct record_layout *l, const struct value *whole)
 {
 	uint64_t hash = XXH3_64bits(l->definition.p, l->definition.n);
 
@@ -258,7 +258,7 @@ int row_decoder_read(struct row_decoder *d, struct record_iter *it, const struct
 	d->undecoded |= !change->relation;
 	if (!change->relation)
 		return 0;
-	const struct layout *l = find_layout(d, change->relation, r->table, e);
+	const struct record_layout *l = find_layout(d, change->relation, r->table, e);
 	if (!l)
 		return e->code;
 

@@ -51,11 +51,11 @@ static int read_namespace(const struct cli *cli, unsigned platforms, struct plan
 }
 
 /* Checks the options of the mixed phase now, so that the workers do not reject them later. */
-static int check_mix(const struct cli *cli, const struct plan *p, struct err *e)
+static int check_mix(const struct cli *cli, const struct deploy_plan *p, struct err *e)
 {
 	const struct plan_options *o = &p->options;
 	struct sql_workload *workload = NULL;
-	struct schema *schema = NULL;
+	struct data_schema *schema = NULL;
 	struct worker_mix mix;
 	int rc = mix_flags_read(cli, &mix, e);
 
@@ -84,7 +84,7 @@ static json_t *list_files(struct buf *names)
 	return files;
 }
 
-static void print_json(const struct cli *cli, const struct plan *p, struct buf *names)
+static void print_json(const struct cli *cli, const struct deploy_plan *p, struct buf *names)
 {
 	const struct plan_options *o = &p->options;
 	json_t *notes = json_array();
@@ -121,7 +121,7 @@ static void put_path(struct buf *b, const char *dir, const char *file)
 	buf_done(&path);
 }
 
-static void print_compose(const char *dir, const struct plan *p)
+static void print_compose(const char *dir, const struct deploy_plan *p)
 {
 	static const char *const steps[][2] = {{"begin ", "up -d"},
 					       {"follow", "logs -f aggregator"},
@@ -140,7 +140,7 @@ static void print_compose(const char *dir, const struct plan *p)
 	buf_done(&file);
 }
 
-static void print_kubernetes(const char *dir, const struct plan *p)
+static void print_kubernetes(const char *dir, const struct deploy_plan *p)
 {
 	const char *namespace = plan_namespace(p);
 	struct buf b;
@@ -169,7 +169,7 @@ static void print_kubernetes(const char *dir, const struct plan *p)
 	buf_done(&b);
 }
 
-static void print_next(const struct cli *cli, const struct plan *p, unsigned platforms)
+static void print_next(const struct cli *cli, const struct deploy_plan *p, unsigned platforms)
 {
 	const char *dir = cli_text(cli, "output-dir");
 
@@ -188,7 +188,7 @@ static void print_next(const struct cli *cli, const struct plan *p, unsigned pla
 			p->options.image);
 }
 
-static void print_made(const struct cli *cli, const struct plan *p, unsigned platforms,
+static void print_made(const struct cli *cli, const struct deploy_plan *p, unsigned platforms,
 		       struct buf *names)
 {
 	const struct plan_options *o = &p->options;
@@ -212,7 +212,7 @@ static int run_generate(struct cli *cli)
 {
 	struct plan_options options;
 	struct err *e = &cli->err;
-	struct plan *p = NULL;
+	struct deploy_plan *p = NULL;
 	unsigned platforms = 0;
 	struct buf names;
 	int rc = read_platforms(cli, &platforms, e);

@@ -50,7 +50,7 @@ static int print_table(const struct cli *cli, struct rows *r, struct buf *text)
 {
 	const struct data_table *t = rows_table(r);
 	struct column *columns = calloc(t->columns_n, sizeof *columns);
-	struct table *out = NULL;
+	struct output_table *out = NULL;
 
 	for (uint32_t i = 0; columns && i < t->columns_n; i++) {
 		enum cell_kind kind = cell_kind_of(t->columns[i].type.kind);
@@ -122,7 +122,7 @@ static int show(const struct cli *cli, const struct rows_options *o, uint32_t ta
 	return rc;
 }
 
-static int refuse_table(const struct schema *s, const char *name, struct err *e)
+static int refuse_table(const struct data_schema *s, const char *name, struct err *e)
 {
 	const char *names[SCHEMA_TABLES_MAX + 1];
 	uint32_t i;
@@ -136,11 +136,11 @@ static int refuse_table(const struct schema *s, const char *name, struct err *e)
 }
 
 /* *ret_only: the table that was asked for, or -1. */
-static int read_schema(const struct cli *cli, struct schema **ret_schema, int *ret_only,
+static int read_schema(const struct cli *cli, struct data_schema **ret_schema, int *ret_only,
 		       struct err *e)
 {
 	const char *path = cli_text(cli, "schema"), *table = cli_text(cli, "table");
-	struct schema *s = NULL;
+	struct data_schema *s = NULL;
 	int rc = path ? schema_read(&s, path, e)
 		      : schema_parse(&s, slice_str(shop_yaml), "shop.yaml", e);
 
@@ -159,7 +159,7 @@ static int read_schema(const struct cli *cli, struct schema **ret_schema, int *r
 static int run_preview(struct cli *cli)
 {
 	struct err e = {0};
-	struct schema *s = NULL;
+	struct data_schema *s = NULL;
 	int only;
 	int64_t rows_n = cli_number(cli, "row-count");
 

@@ -87,7 +87,7 @@ static void complete(struct cli *cli, const char *name, const char *text)
 }
 
 /* Reads the workload file, if there is one, and checks that the limits name its operations. */
-static int check_operations(struct load_run *r, const struct schema *schema,
+static int check_operations(struct load_run *r, const struct data_schema *schema,
 			    const struct source_kind *kind, const char *address, struct err *e)
 {
 	const char *names[SQL_WORKLOAD_OPERATIONS_MAX] = {MIX_READ, MIX_UPDATE};
@@ -111,7 +111,7 @@ static int look_at_plan(struct load_run *r, struct err *e)
 {
 	const struct source_kind *kind = source_kind_find(r->plan.source);
 	const struct database *database = database_find(r->plan.source);
-	struct schema *schema = NULL;
+	struct data_schema *schema = NULL;
 
 	/* An invalid source or schema is reported later, when the plan is made. */
 	if (!kind || !database || !r->plan.schema || schema_read(&schema, r->plan.schema, NULL))
@@ -123,7 +123,7 @@ static int look_at_plan(struct load_run *r, struct err *e)
 
 /* Connects once to report problems here: the workers would wait for a server that is still
  * starting, and give the reason only in their logs. */
-static int try_server(const struct target *t, bool replaces, struct err *e)
+static int try_server(const struct load_target *t, bool replaces, struct err *e)
 {
 	struct source *s;
 	int rc = t->kind->open(&s, &t->source, e);
@@ -142,7 +142,7 @@ static int try_server(const struct target *t, bool replaces, struct err *e)
 static int look_at_target(struct load_run *r, struct err *e)
 {
 	struct cli *cli = r->cli;
-	struct target *t = calloc(1, sizeof *t);
+	struct load_target *t = calloc(1, sizeof *t);
 	char rows[24];
 	int rc;
 

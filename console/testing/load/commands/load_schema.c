@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 /* Opens the source. If a mysql:// server is drover, reopens it to use drover's richer catalog. */
-static int connect(struct target *t, struct source **ret_source, struct err *e)
+static int connect(struct load_target *t, struct source **ret_source, struct err *e)
 {
 	const char *address = t->source.address;
 	char version[100];
@@ -38,7 +38,7 @@ static int read_database(const struct cli *cli, struct found_database **ret_data
 {
 	const char *password = cli_text(cli, "password-file");
 	uint64_t timeout_ms = cli_duration_ms(cli, "timeout");
-	struct target *t = calloc(1, sizeof *t);
+	struct load_target *t = calloc(1, sizeof *t);
 	struct source *s = NULL;
 	int rc = 0;
 

@@ -36,7 +36,7 @@ static void print_text(const struct result_verification *v)
 }
 
 /* Names the causes of differences that are not the database's fault. */
-static void explain(const struct result *last, const struct target *t)
+static void explain(const struct result *last, const struct load_target *t)
 {
 	const char *loaded = result_setting(last, "connection-string");
 	char address[sizeof last->settings[0].value];
@@ -59,7 +59,7 @@ static void explain(const struct result *last, const struct target *t)
 
 /* Puts the outcome into the first worker's result, so that it is in the report too. There is none
  * if the results are elsewhere. */
-static void note(const char *dir, const struct target *t, const struct result_verification *v)
+static void note(const char *dir, const struct load_target *t, const struct result_verification *v)
 {
 	char path[4096];
 	struct result *r;
@@ -78,7 +78,7 @@ static void note(const char *dir, const struct target *t, const struct result_ve
 
 static int run_verify(struct cli *cli)
 {
-	struct target *t = calloc(1, sizeof *t);
+	struct load_target *t = calloc(1, sizeof *t);
 	struct result_verification v = {0};
 	struct err e = {0};
 	int rc = t ? target_read(cli, t, &e) : err_set(&e, ERR_NOMEM, "out of memory");

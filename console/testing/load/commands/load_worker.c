@@ -15,9 +15,9 @@
 
 #define PATIENCE_MS 120000 /* a database may take so long to start again */
 
-struct load_worker {
+struct worker_command {
 	struct cli *cli;
-	struct target target;
+	struct load_target target;
 	struct worker_options options;
 	struct sql_workload *workload;
 	struct result_setting settings[RESULT_SETTINGS_MAX];
@@ -25,7 +25,7 @@ struct load_worker {
 };
 
 /* "3", or "worker-3" as in the results. */
-static int read_id(struct load_worker *w, struct err *e)
+static int read_id(struct worker_command *w, struct err *e)
 {
 	const char *id = cli_text(w->cli, "worker-id"), *digits = id;
 	int64_t workers = 0;
@@ -47,7 +47,7 @@ static int read_id(struct load_worker *w, struct err *e)
 	return 0;
 }
 
-static int read_sizes(struct load_worker *w, struct err *e)
+static int read_sizes(struct worker_command *w, struct err *e)
 {
 	struct cli *cli = w->cli;
 	struct worker_options *o = &w->options;
@@ -74,7 +74,7 @@ static int read_sizes(struct load_worker *w, struct err *e)
 }
 
 /* Sets the result's path, and creates its directory now rather than fail after hours of work. */
-static int read_paths(struct load_worker *w, struct err *e)
+static int read_paths(struct worker_command *w, struct err *e)
 {
 	const char *metrics = cli_text(w->cli, "metrics-output");
 	int n = metrics ? snprintf(w->metrics, sizeof w->metrics, "%s", metrics)
@@ -88,7 +88,7 @@ static int read_paths(struct load_worker *w, struct err *e)
 	return sys ? err_sys(e, ERR_IO, sys, "cannot create directory %s", dirname(w->metrics)) : 0;
 }
 
-static int read_mix(struct load_worker *w, struct err *e)
+static int read_mix(struct worker_command *w, struct err *e)
 {
 	const char *workload = cli_text(w->cli, "workload");
 	struct worker_options *o = &w->options;
@@ -106,7 +106,7 @@ static int read_mix(struct load_worker *w, struct err *e)
 }
 
 /* Whether a flag's value, given or default, is relevant to this run. */
-static bool matters(const struct load_worker *w, const char *name)
+static bool matters(const struct worker_command *w, const char *name)
 {
 	const struct worker_mix *m = &w->options.mix;
 
@@ -117,7 +117,7 @@ static bool matters(const struct load_worker *w, const char *name)
 	return cli_given(w->cli, name) || strstr("workers concurrency seed timeout", name);
 }
 
-static void note_settings(struct load_worker *w)
+static void note_settings(struct worker_command *w)
 {
 	static const char *const names[] = {
 		"connection-string", "schema",	   "tables",	      "row-count", "batch-size",
@@ -141,7 +141,7 @@ static void note_settings(struct load_worker *w)
 	}
 }
 
-static int read_options(struct load_worker *w, struct err *e)
+static int read_options(struct worker_command *w, struct err *e)
 {
 	struct worker_options *o = &w->options;
 	int rc;
@@ -193,7 +193,7 @@ static void print_phase(const char *what, const char *unit, uint64_t n,
 	printf("\n");
 }
 
-static void print_result(const struct load_worker *w, const struct result *r)
+static void print_result(const struct worker_command *w, const struct result *r)
 {
 	char conclusion[512];
 
@@ -219,7 +219,7 @@ static void print_result(const struct load_worker *w, const struct result *r)
 
 static int run_worker(struct cli *cli)
 {
-	struct load_worker *w = calloc(1, sizeof *w);
+	struct worker_command *w = calloc(1, sizeof *w);
 	struct result *r = NULL;
 	struct err e = {0};
 	int rc, code;

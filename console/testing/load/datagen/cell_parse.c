@@ -155,7 +155,7 @@ static int parse_json(const struct data_type *type, struct slice text, struct po
 }
 
 /* A list being parsed. It has at most one more element than the text has commas. */
-struct parts {
+struct list_elements {
 	const struct data_type *element;
 	struct pool *space;
 	struct cell *cells;
@@ -163,12 +163,12 @@ struct parts {
 	struct err *e;
 };
 
-static int add_part(struct parts *p, struct slice text)
+static int add_part(struct list_elements *p, struct slice text)
 {
 	return cell_parse(p->element, text, p->space, &p->cells[p->n++], p->e);
 }
 
-static int add_json(struct parts *p, const json_t *value)
+static int add_json(struct list_elements *p, const json_t *value)
 {
 	char text[NUMBER_TEXT_MAX];
 
@@ -189,7 +189,7 @@ static int add_json(struct parts *p, const json_t *value)
 	return rc;
 }
 
-static int parse_json_list(struct parts *p, const struct data_type *type, struct slice text)
+static int parse_json_list(struct list_elements *p, const struct data_type *type, struct slice text)
 {
 	json_t *list = load_json(text);
 	int rc = json_is_array(list) ? 0 : refuse(type, text, p->e);
@@ -202,7 +202,7 @@ static int parse_json_list(struct parts *p, const struct data_type *type, struct
 
 /* Reads one part of a list as PostgreSQL writes it, from *at on: a word, a text in quotes, or a
  * list in braces. *at is behind it then. */
-static int parse_braced_part(struct parts *p, struct slice text, size_t *at)
+static int parse_braced_part(struct list_elements *p, struct slice text, size_t *at)
 {
 	uint8_t *to = pool_take(p->space, text.n - *at + 1);
 	bool quoted = text.p[*at] == '"', in_text = false;
@@ -234,7 +234,8 @@ static int parse_braced_part(struct parts *p, struct slice text, size_t *at)
 	return add_part(p, part);
 }
 
-static int parse_braced_list(struct parts *p, const struct data_type *type, struct slice text)
+static int parse_braced_list(struct list_elements *p, const struct data_type *type,
+			     struct slice text)
 {
 	size_t at = 1;
 
@@ -251,7 +252,7 @@ static int parse_braced_list(struct parts *p, const struct data_type *type, stru
 	return 0;
 }
 
-static int parse_commas(struct parts *p, struct slice text)
+static int parse_commas(struct list_elements *p, struct slice text)
 {
 	while (text.n > 0) {
 		const uint8_t *comma = memchr(text.p, ',', text.n);
@@ -269,7 +270,7 @@ static int parse_list(const struct data_type *type, struct slice text, struct po
 		      struct cell *ret_cell, struct err *e)
 {
 	static const struct data_type word = {.kind = DATA_TEXT};
-	struct parts p = {type->element ? type->element : &word, space, NULL, 0, e};
+	struct list_elements p = {type->element ? type->element : &word, space, NULL, 0, e};
 	size_t most = 1;
 	int rc;
 

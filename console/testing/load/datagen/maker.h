@@ -45,11 +45,11 @@ bool maker_find(const struct maker *m, const struct room *room, const struct cel
 
 /* The same for a primary key or a unique index, with one value for each of its columns. The caller
  * checks that the row really has them all. */
-struct finder;
-int maker_finder(struct finder **ret_finder, const struct rows_options *o,
+struct key_finder;
+int maker_finder(struct key_finder **ret_finder, const struct rows_options *o,
 		 const struct data_table *t, const struct data_columns *key, struct pool *pool,
 		 struct err *e);
-bool maker_find_key(const struct finder *f, const struct room *room, const struct cell *key,
+bool maker_find_key(const struct key_finder *f, const struct room *room, const struct cell *key,
 		    uint64_t *ret_row);
 
 #define CLOCK_FIRST_US INT64_C(1704067200000000) /* 2024-01-01 */

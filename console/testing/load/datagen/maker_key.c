@@ -2,20 +2,20 @@
 #include "console/testing/load/datagen/maker.h"
 
 /* One part of a key, or a column that is unique by itself. */
-struct finder {
-	struct finder *after;
+struct key_finder {
+	struct key_finder *after;
 	const struct picker *picker; /* NULL: a column that is unique by itself */
-	struct finder *parent;	     /* for a link: finds the parent's row */
+	struct key_finder *parent;   /* for a link: finds the parent's row */
 	struct maker maker;	     /* used if it is not a link */
 	struct data_columns places;  /* where its values are among those of the key */
 };
 
-static int new_part(struct finder **ret_finder, const struct rows_options *o,
+static int new_part(struct key_finder **ret_finder, const struct rows_options *o,
 		    const struct data_table *t, const struct data_columns *key,
 		    const struct picker *picker, struct pool *pool, struct err *e)
 {
 	const struct key_part *part = picker->part;
-	struct finder *f = *ret_finder = pool_take(pool, sizeof *f);
+	struct key_finder *f = *ret_finder = pool_take(pool, sizeof *f);
 
 	if (!f)
 		return err_set(e, ERR_NOMEM, "out of memory");
@@ -29,7 +29,7 @@ static int new_part(struct finder **ret_finder, const struct rows_options *o,
 	return rc || !picker->after ? rc : new_part(&f->after, o, t, key, picker->after, pool, e);
 }
 
-int maker_finder(struct finder **ret_finder, const struct rows_options *o,
+int maker_finder(struct key_finder **ret_finder, const struct rows_options *o,
 		 const struct data_table *t, const struct data_columns *key, struct pool *pool,
 		 struct err *e)
 {
@@ -39,7 +39,7 @@ int maker_finder(struct finder **ret_finder, const struct rows_options *o,
 		const struct data_column *c = &t->columns[key->at[i]];
 		if (!c->unique || c->generator->part)
 			continue;
-		struct finder *f = *ret_finder = pool_take(pool, sizeof *f);
+		struct key_finder *f = *ret_finder = pool_take(pool, sizeof *f);
 		if (!f)
 			return err_set(e, ERR_NOMEM, "out of memory");
 		f->places = (struct data_columns){1, {i}};
@@ -49,7 +49,7 @@ int maker_finder(struct finder **ret_finder, const struct rows_options *o,
 	return rc ? rc : new_part(ret_finder, o, t, key, picker, pool, e);
 }
 
-static bool find_choice(const struct finder *f, const struct room *room, const struct cell *key,
+static bool find_choice(const struct key_finder *f, const struct room *room, const struct cell *key,
 			uint64_t *ret_choice)
 {
 	struct cell values[SCHEMA_KEY_MAX];
@@ -61,7 +61,7 @@ static bool find_choice(const struct finder *f, const struct room *room, const s
 	return maker_find_key(f->parent, room, values, ret_choice);
 }
 
-static bool find_run(const struct finder *f, const struct room *room, const struct cell *key,
+static bool find_run(const struct key_finder *f, const struct room *room, const struct cell *key,
 		     struct key_run *ret_run)
 {
 	uint64_t choice;
@@ -71,7 +71,7 @@ static bool find_run(const struct finder *f, const struct room *room, const stru
 	       find_choice(f, room, key, &choice) && key_part_narrow(f->picker, choice, ret_run);
 }
 
-bool maker_find_key(const struct finder *f, const struct room *room, const struct cell *key,
+bool maker_find_key(const struct key_finder *f, const struct room *room, const struct cell *key,
 		    uint64_t *ret_row)
 {
 	struct key_run run;

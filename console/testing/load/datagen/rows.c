@@ -12,8 +12,8 @@ struct rows {
 	const struct data_table *table;
 	uint64_t count;
 	struct pool pool;
-	struct maker *makers;  /* by column */
-	struct finder *finder; /* of the primary key */
+	struct maker *makers;	   /* by column */
+	struct key_finder *finder; /* of the primary key */
 	struct cell *cells, key[SCHEMA_KEY_MAX];
 	char *values; /* what the cells point to */
 	struct buf text;

@@ -25,7 +25,7 @@
 struct rows;
 
 struct rows_options {
-	const struct schema *schema; /* must outlive the rows */
+	const struct data_schema *schema; /* must outlive the rows */
 	uint64_t seed;
 	uint64_t rows_n; /* row count of tables that set none; references point to these rows */
 };

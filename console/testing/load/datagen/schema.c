@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-int schema_find_table(const struct schema *s, const char *name)
+int schema_find_table(const struct data_schema *s, const char *name)
 {
 	for (uint32_t i = 0; i < s->tables_n; i++) {
 		if (strcmp(s->tables[i].name, name) == 0)
@@ -15,7 +15,7 @@ int schema_find_table(const struct schema *s, const char *name)
 	return -1;
 }
 
-void schema_free(struct schema *s)
+void schema_free(struct data_schema *s)
 {
 	if (!s)
 		return;
@@ -26,7 +26,7 @@ void schema_free(struct schema *s)
 
 /* Databases accept nearly any name. This rejects names that are too long, invisible or easily
  * confused: empty, with a space at either end, or with control characters. */
-static int read_name(const struct schema_reading *r, const struct tree *t, const char *what,
+static int read_name(const struct schema_reading *r, const struct data_tree *t, const char *what,
 		     char *ret_name)
 {
 	const char *name;
@@ -50,14 +50,15 @@ static int read_name(const struct schema_reading *r, const struct tree *t, const
 	return 0;
 }
 
-static int read_flags(const struct schema_reading *r, const struct tree *node,
-		      struct data_column *c, struct draft *d, bool *ret_key)
+static int read_flags(const struct schema_reading *r, const struct data_tree *node,
+		      struct data_column *c, struct column_draft *d, bool *ret_key)
 {
-	const struct tree *nullable = tree_get(node, "nullable"),
-			  *unique = tree_get(node, "unique");
-	const struct tree *key = tree_get(node, "primary_key"), *nulls = tree_get(node, "nulls");
-	const struct tree *references = tree_get(node, "references");
-	const struct tree *skew = tree_get(node, "skew");
+	const struct data_tree *nullable = tree_get(node, "nullable"),
+			       *unique = tree_get(node, "unique");
+	const struct data_tree *key = tree_get(node, "primary_key"),
+			       *nulls = tree_get(node, "nulls");
+	const struct data_tree *references = tree_get(node, "references");
+	const struct data_tree *skew = tree_get(node, "skew");
 	double share = 0;
 	int rc = 0;
 
@@ -81,8 +82,8 @@ static int read_flags(const struct schema_reading *r, const struct tree *node,
 	return rc;
 }
 
-static int read_unsigned(const struct schema_reading *r, const struct tree *node,
-			 const struct draft *d, struct data_type *type)
+static int read_unsigned(const struct schema_reading *r, const struct data_tree *node,
+			 const struct column_draft *d, struct data_type *type)
 {
 	if (node && (!d->typed || cell_kind_of(type->kind) != CELL_INT))
 		return schema_refuse(r, node, "'unsigned' needs an integer type");
@@ -90,8 +91,8 @@ static int read_unsigned(const struct schema_reading *r, const struct tree *node
 }
 
 /* Reads a column from its mapping, or from a type alone if its name stands before it. */
-static int read_column(const struct schema_reading *r, const struct tree *name,
-		       const struct tree *node, struct data_column *c, struct draft *d,
+static int read_column(const struct schema_reading *r, const struct data_tree *name,
+		       const struct data_tree *node, struct data_column *c, struct column_draft *d,
 		       bool *ret_key)
 {
 	static const char *const known[] = {
@@ -99,7 +100,7 @@ static int read_column(const struct schema_reading *r, const struct tree *name,
 		"unique",	"references",	 "nulls",     "skew",	   "primary_key",
 		"length",	"width",	 "precision", "scale",	   "values",
 		"element_type", "geometry_type", "unsigned",  NULL};
-	const struct tree *type = tree_get(node, "data_type"), *other = tree_get(node, "type");
+	const struct data_tree *type = tree_get(node, "data_type"), *other = tree_get(node, "type");
 	int rc = 0;
 
 	if (node->kind == TREE_LIST || (node->kind == TREE_TEXT && !name))
@@ -135,9 +136,10 @@ static int read_column(const struct schema_reading *r, const struct tree *name,
 
 /* Finds the key among the columns that were read. Those with 'primary_key: true' and the one from
  * 'id:' are in t->primary already. */
-static int find_key(const struct schema_reading *r, const struct tree *node, struct data_table *t)
+static int find_key(const struct schema_reading *r, const struct data_tree *node,
+		    struct data_table *t)
 {
-	const struct tree *named = tree_get(node, "primary_key");
+	const struct data_tree *named = tree_get(node, "primary_key");
 	struct data_columns marked = t->primary;
 	int rc = 0;
 
@@ -162,9 +164,9 @@ static int find_key(const struct schema_reading *r, const struct tree *node, str
 			     t->name);
 }
 
-static int read_columns(const struct schema_reading *r, const struct tree *node,
-			const struct tree *id, const struct tree *columns, struct data_table *t,
-			struct draft **ret_drafts)
+static int read_columns(const struct schema_reading *r, const struct data_tree *node,
+			const struct data_tree *id, const struct data_tree *columns,
+			struct data_table *t, struct column_draft **ret_drafts)
 {
 	uint32_t n = (columns ? columns->n : 0) + (id != NULL);
 	int rc = 0;
@@ -177,13 +179,13 @@ static int read_columns(const struct schema_reading *r, const struct tree *node,
 	if (!t->columns || !*ret_drafts)
 		return schema_no_memory(r);
 	for (uint32_t i = 0; i < n && !rc; i++) {
-		static const struct tree id_name = {.text = "id"};
+		static const struct data_tree id_name = {.text = "id"};
 		struct data_column *c = &t->columns[i];
 		bool is_id = id && i == 0, key = is_id;
 		uint32_t at = i - (id != NULL);
-		const struct tree *name = is_id			      ? &id_name
-					  : columns->kind == TREE_MAP ? columns->keys[at]
-								      : NULL;
+		const struct data_tree *name = is_id			   ? &id_name
+					       : columns->kind == TREE_MAP ? columns->keys[at]
+									   : NULL;
 		rc = read_column(r, name, is_id ? id : columns->items[at], c, &(*ret_drafts)[i],
 				 &key);
 		for (uint32_t k = 0; k < i && !rc; k++) {
@@ -205,13 +207,13 @@ static int read_columns(const struct schema_reading *r, const struct tree *node,
 	return rc ? rc : find_key(r, node, t);
 }
 
-static int read_table(struct schema_reading *r, const struct tree *node, uint32_t at)
+static int read_table(struct schema_reading *r, const struct data_tree *node, uint32_t at)
 {
 	static const char *const known[] = {"name", "primary_key", "columns",	   "fields", "id",
 					    "rows", "indexes",	   "foreign_keys", NULL};
 	struct data_table *t = &r->schema->tables[at];
-	const struct tree *name = tree_get(node, "name"), *columns = tree_get(node, "columns");
-	const struct tree *fields = tree_get(node, "fields");
+	const struct data_tree *name = tree_get(node, "name"), *columns = tree_get(node, "columns");
+	const struct data_tree *fields = tree_get(node, "fields");
 	int rc;
 
 	if (node->kind != TREE_MAP)
@@ -238,11 +240,12 @@ static int read_table(struct schema_reading *r, const struct tree *node, uint32_
 	return rc ? rc : read_columns(r, node, tree_get(node, "id"), columns, t, &r->drafts[at]);
 }
 
-static int read_top(struct schema_reading *r, const struct tree *top)
+static int read_top(struct schema_reading *r, const struct data_tree *top)
 {
 	static const char *const known[] = {"version", "plausible", "tables", NULL};
-	const struct tree *tables = tree_get(top, "tables"), *version = tree_get(top, "version");
-	const struct tree *plausible = tree_get(top, "plausible");
+	const struct data_tree *tables = tree_get(top, "tables"),
+			       *version = tree_get(top, "version");
+	const struct data_tree *plausible = tree_get(top, "plausible");
 	uint64_t number;
 	int rc = 0;
 
@@ -276,9 +279,9 @@ static int read_top(struct schema_reading *r, const struct tree *top)
 	return rc ? rc : schema_relate(r);
 }
 
-static struct schema *new_schema(void)
+static struct data_schema *new_schema(void)
 {
-	struct schema *s = calloc(1, sizeof *s);
+	struct data_schema *s = calloc(1, sizeof *s);
 
 	if (s && (s->pool = calloc(1, sizeof *s->pool)))
 		return s;
@@ -288,8 +291,8 @@ static struct schema *new_schema(void)
 
 /* Hands over the schema, or frees it if `rc` or the tree is wrong. Values and patterns stay in the
  * tree's memory. */
-static int complete(struct schema **ret_schema, struct schema *take_s, int rc,
-		    const struct tree *top, const char *path, struct err *e)
+static int complete(struct data_schema **ret_schema, struct data_schema *take_s, int rc,
+		    const struct data_tree *top, const char *path, struct err *e)
 {
 	if (!take_s)
 		return err_set(e, ERR_NOMEM, "%s: out of memory", path);
@@ -303,25 +306,26 @@ static int complete(struct schema **ret_schema, struct schema *take_s, int rc,
 	return rc;
 }
 
-int schema_from_tree(struct schema **ret_schema, const struct tree *top, const char *path,
+int schema_from_tree(struct data_schema **ret_schema, const struct data_tree *top, const char *path,
 		     struct err *e)
 {
 	return complete(ret_schema, new_schema(), 0, top, path, e);
 }
 
-int schema_parse(struct schema **ret_schema, struct slice text, const char *path, struct err *e)
+int schema_parse(struct data_schema **ret_schema, struct slice text, const char *path,
+		 struct err *e)
 {
-	struct schema *s = new_schema();
-	struct tree *top = NULL;
+	struct data_schema *s = new_schema();
+	struct data_tree *top = NULL;
 	int rc = s ? tree_decode(&top, s->pool, text, path, e) : 0;
 
 	return complete(ret_schema, s, rc, top, path, e);
 }
 
-int schema_read(struct schema **ret_schema, const char *path, struct err *e)
+int schema_read(struct data_schema **ret_schema, const char *path, struct err *e)
 {
-	struct schema *s = new_schema();
-	struct tree *top = NULL;
+	struct data_schema *s = new_schema();
+	struct data_tree *top = NULL;
 	int rc = s ? tree_read(&top, s->pool, path, "schema", e) : 0;
 
 	return complete(ret_schema, s, rc, top, path, e);

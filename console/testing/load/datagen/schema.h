@@ -143,9 +143,9 @@ struct data_table {
 };
 
 struct pool;
-struct tree;
+struct data_tree;
 
-struct schema {
+struct data_schema {
 	struct data_table *tables;
 	uint32_t tables_n;
 	bool plausible;
@@ -153,16 +153,17 @@ struct schema {
 };
 
 /* ERR_INVALID, ERR_NOT_FOUND: the text is "PATH:LINE: what is wrong and what would be right". */
-int schema_read(struct schema **ret_schema, const char *path, struct err *e);
+int schema_read(struct data_schema **ret_schema, const char *path, struct err *e);
 /* The same for a text. `path` is only used in messages. */
-int schema_parse(struct schema **ret_schema, struct slice text, const char *path, struct err *e);
+int schema_parse(struct data_schema **ret_schema, struct slice text, const char *path,
+		 struct err *e);
 /* The same for a tree, which must outlive the schema. */
-int schema_from_tree(struct schema **ret_schema, const struct tree *top, const char *path,
+int schema_from_tree(struct data_schema **ret_schema, const struct data_tree *top, const char *path,
 		     struct err *e);
-void schema_free(struct schema *s);
+void schema_free(struct data_schema *s);
 
 /* Index of a table, -1: there is none of that name. */
-int schema_find_table(const struct schema *s, const char *name);
+int schema_find_table(const struct data_schema *s, const char *name);
 /* Number of rows of a table, if the command asks for rows_n. */
 uint64_t schema_rows(const struct data_table *t, uint64_t rows_n);
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-int schema_refuse(const struct schema_reading *r, const struct tree *at, const char *fmt, ...)
+int schema_refuse(const struct schema_reading *r, const struct data_tree *at, const char *fmt, ...)
 {
 	char text[ERR_TEXT_MAX];
 	va_list ap;
@@ -31,7 +31,7 @@ static void list_words(char *to, size_t size, const char *const *words)
 		n += (size_t)snprintf(to + n, size - n, "%s%s", i ? ", " : "", words[i]);
 }
 
-int schema_check_keys(const struct schema_reading *r, const struct tree *map,
+int schema_check_keys(const struct schema_reading *r, const struct data_tree *map,
 		      const char *const *known, const char *of)
 {
 	char all[300];
@@ -51,7 +51,7 @@ int schema_check_keys(const struct schema_reading *r, const struct tree *map,
 	return 0;
 }
 
-int schema_text(const struct schema_reading *r, const struct tree *t, const char *what,
+int schema_text(const struct schema_reading *r, const struct data_tree *t, const char *what,
 		const char **ret_text)
 {
 	if (t->kind != TREE_TEXT || tree_is_null(t))
@@ -60,7 +60,7 @@ int schema_text(const struct schema_reading *r, const struct tree *t, const char
 	return 0;
 }
 
-int schema_count(const struct schema_reading *r, const struct tree *t, const char *what,
+int schema_count(const struct schema_reading *r, const struct data_tree *t, const char *what,
 		 uint64_t least, uint64_t most, uint64_t *ret_number)
 {
 	char text[32];
@@ -81,8 +81,8 @@ int schema_count(const struct schema_reading *r, const struct tree *t, const cha
 	return 0;
 }
 
-int schema_real(const struct schema_reading *r, const struct tree *t, const char *what, double most,
-		double *ret_number)
+int schema_real(const struct schema_reading *r, const struct data_tree *t, const char *what,
+		double most, double *ret_number)
 {
 	double number;
 
@@ -93,7 +93,7 @@ int schema_real(const struct schema_reading *r, const struct tree *t, const char
 	return 0;
 }
 
-int schema_truth(const struct schema_reading *r, const struct tree *t, const char *what,
+int schema_truth(const struct schema_reading *r, const struct data_tree *t, const char *what,
 		 bool *ret_value)
 {
 	if (!tree_bool(t, ret_value))

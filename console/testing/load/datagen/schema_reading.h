@@ -9,9 +9,9 @@
 #include "console/testing/load/datagen/zipf.h"
 
 /* A column whose other table may not have been read yet. */
-struct draft {
-	const struct tree *node;
-	const struct tree *generator;
+struct column_draft {
+	const struct data_tree *node;
+	const struct data_tree *generator;
 	const char *references; /* NULL: none */
 	/* The column whose type it inherits, by `references` or a foreign key; NULL: none. */
 	const struct data_table *parent;
@@ -23,50 +23,50 @@ struct draft {
 struct schema_reading {
 	const char *path;
 	struct pool *pool;
-	struct schema *schema;
-	struct draft **drafts; /* by table and column */
+	struct data_schema *schema;
+	struct column_draft **drafts; /* by table and column */
 	struct err *e;
 };
 
 /* Sets the error "PATH:LINE: ..." and returns ERR_INVALID. */
-int schema_refuse(const struct schema_reading *r, const struct tree *at, const char *fmt, ...)
+int schema_refuse(const struct schema_reading *r, const struct data_tree *at, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 int schema_no_memory(const struct schema_reading *r);
 
 /* Refuses keys of a mapping that are not in `known`, which ends with NULL. `of` says what the
  * mapping is: "a table". */
-int schema_check_keys(const struct schema_reading *r, const struct tree *map,
+int schema_check_keys(const struct schema_reading *r, const struct data_tree *map,
 		      const char *const *known, const char *of);
 /* The text of a value; refuses mappings, lists and nothing. `what`: "the name of a table". */
-int schema_text(const struct schema_reading *r, const struct tree *t, const char *what,
+int schema_text(const struct schema_reading *r, const struct data_tree *t, const char *what,
 		const char **ret_text);
 /* Whole numbers, between quotes or not. */
-int schema_count(const struct schema_reading *r, const struct tree *t, const char *what,
+int schema_count(const struct schema_reading *r, const struct data_tree *t, const char *what,
 		 uint64_t least, uint64_t most, uint64_t *ret_number);
 /* A number from 0 to `most`. */
-int schema_real(const struct schema_reading *r, const struct tree *t, const char *what, double most,
-		double *ret_number);
-int schema_truth(const struct schema_reading *r, const struct tree *t, const char *what,
+int schema_real(const struct schema_reading *r, const struct data_tree *t, const char *what,
+		double most, double *ret_number);
+int schema_truth(const struct schema_reading *r, const struct data_tree *t, const char *what,
 		 bool *ret_value);
 
 /* Parameters of types that may stand beside a column's type. */
 extern const char *const schema_type_parameters[];
 /* Reads a type: a word, "varchar(100)", {type: var_char, length: 100} or {enum: [a, b]}. Parameters
  * may also stand in `beside`, which may be NULL. */
-int schema_read_type(const struct schema_reading *r, const struct tree *t,
-		     const struct tree *beside, unsigned depth, struct data_type *ret_type,
+int schema_read_type(const struct schema_reading *r, const struct data_tree *t,
+		     const struct data_tree *beside, unsigned depth, struct data_type *ret_type,
 		     struct type_hint *ret_hint);
 
 /* The least and the greatest number of an integer type or a decimal (as a multiple of 10^-scale).
  */
 void schema_bounds(const struct data_type *type, int64_t *ret_least, int64_t *ret_most);
 /* Reads a value of a column. */
-int schema_read_value(const struct schema_reading *r, const struct tree *t,
+int schema_read_value(const struct schema_reading *r, const struct data_tree *t,
 		      const struct data_type *type, bool nullable, struct cell *ret_cell);
 
 /* Reads a generator that the file names: a word or {type: int_range, min: 1, max: 9}. */
 int schema_read_named_generator(const struct schema_reading *r, const struct data_column *c,
-				const struct tree *t, struct generator *g);
+				const struct data_tree *t, struct generator *g);
 /* Makes a generator of realistic values for a type. The column's name and `hint` tell what is
  * realistic. */
 int schema_default_generator(const struct schema_reading *r, const struct data_table *t,
@@ -81,11 +81,12 @@ int schema_make_plausible(const struct schema_reading *r, const struct data_colu
 void schema_order_times(struct data_table *t);
 
 /* Reads the name of a table, and one name or a list of names of a table's columns. */
-int schema_read_table_name(const struct schema_reading *r, const struct tree *node, int *ret_table);
+int schema_read_table_name(const struct schema_reading *r, const struct data_tree *node,
+			   int *ret_table);
 int schema_read_columns(const struct schema_reading *r, const struct data_table *t,
-			const struct tree *node, struct data_columns *ret_list);
+			const struct data_tree *node, struct data_columns *ret_list);
 /* Reads the row counts, indexes and foreign keys of all tables, when their columns are known. */
-int schema_read_keys(const struct schema_reading *r, const struct tree *tables);
+int schema_read_keys(const struct schema_reading *r, const struct data_tree *tables);
 /* Sets data_table.rank, or refuses a cycle. */
 int schema_rank_tables(const struct schema_reading *r);
 

@@ -12,10 +12,10 @@
 
 struct anchor {
 	const char *name;
-	struct tree *tree;
+	struct data_tree *tree;
 };
 
-struct reading {
+struct tree_reading {
 	struct pool *pool;
 	struct slice text;
 	const char *path;
@@ -27,17 +27,17 @@ struct reading {
 	uint64_t nodes;
 };
 
-static unsigned line_of(const struct reading *r)
+static unsigned line_of(const struct tree_reading *r)
 {
 	return (unsigned)r->event.start_mark.line + 1;
 }
 
-static int no_memory(struct reading *r)
+static int no_memory(struct tree_reading *r)
 {
 	return err_set(r->e, ERR_NOMEM, "%s: out of memory", r->path);
 }
 
-static struct slice line_text(const struct reading *r, unsigned line)
+static struct slice line_text(const struct tree_reading *r, unsigned line)
 {
 	const uint8_t *p = r->text.p, *end = p + r->text.n;
 
@@ -64,7 +64,7 @@ static const char *unseen(struct slice line)
 }
 
 /* libyaml's own words for a few frequent mistakes do not tell what to do. */
-static int syntax_error(struct reading *r)
+static int syntax_error(struct tree_reading *r)
 {
 	const yaml_parser_t *p = &r->parser;
 	unsigned line = (unsigned)p->problem_mark.line + 1;
@@ -89,15 +89,15 @@ static int syntax_error(struct reading *r)
 		       p->context ? " " : "", p->context ? p->context : "");
 }
 
-static int next(struct reading *r)
+static int next(struct tree_reading *r)
 {
 	yaml_event_delete(&r->event);
 	return yaml_parser_parse(&r->parser, &r->event) ? 0 : syntax_error(r);
 }
 
-static int read_node(struct reading *r, unsigned depth, struct tree **ret_tree);
+static int read_node(struct tree_reading *r, unsigned depth, struct data_tree **ret_tree);
 
-static int resolve(struct reading *r, struct tree **ret_tree)
+static int resolve(struct tree_reading *r, struct data_tree **ret_tree)
 {
 	const char *name = (const char *)r->event.data.alias.anchor;
 
@@ -118,7 +118,7 @@ static int resolve(struct reading *r, struct tree **ret_tree)
 		       line_of(r), name, name);
 }
 
-static int keep_anchor(struct reading *r, const yaml_char_t *name, char **ret_name)
+static int keep_anchor(struct tree_reading *r, const yaml_char_t *name, char **ret_name)
 {
 	*ret_name = NULL;
 	if (!name)
@@ -130,7 +130,7 @@ static int keep_anchor(struct reading *r, const yaml_char_t *name, char **ret_na
 	return *ret_name ? 0 : no_memory(r);
 }
 
-static int read_text(struct reading *r, struct tree *t)
+static int read_text(struct tree_reading *r, struct data_tree *t)
 {
 	size_t n = r->event.data.scalar.length;
 	const char *tag = (const char *)r->event.data.scalar.tag;
@@ -146,13 +146,13 @@ static int read_text(struct reading *r, struct tree *t)
 
 /* Makes room for one more item (and its key). The arrays double, and the old ones are freed only
  * with the pool. */
-static int grow(struct reading *r, struct tree *t)
+static int grow(struct tree_reading *r, struct data_tree *t)
 {
 	if (t->n & (t->n - 1) || (t->n > 0 && t->n < 4))
 		return 0;
 	size_t n = t->n < 4 ? 4 : (size_t)t->n * 2;
-	struct tree **items = pool_take(r->pool, n * sizeof *items);
-	struct tree **keys = t->kind == TREE_MAP ? pool_take(r->pool, n * sizeof *keys) : NULL;
+	struct data_tree **items = pool_take(r->pool, n * sizeof *items);
+	struct data_tree **keys = t->kind == TREE_MAP ? pool_take(r->pool, n * sizeof *keys) : NULL;
 	if (!items || (t->kind == TREE_MAP && !keys))
 		return no_memory(r);
 	if (t->n) {
@@ -165,7 +165,8 @@ static int grow(struct reading *r, struct tree *t)
 	return 0;
 }
 
-static int put(struct reading *r, struct tree *map, struct tree *key, struct tree *item)
+static int put(struct tree_reading *r, struct data_tree *map, struct data_tree *key,
+	       struct data_tree *item)
 {
 	int rc = grow(r, map);
 
@@ -177,7 +178,7 @@ static int put(struct reading *r, struct tree *map, struct tree *key, struct tre
 }
 
 /* Adds what the mapping lacks from another one, or from a list of them. */
-static int merge(struct reading *r, struct tree *map, const struct tree *from)
+static int merge(struct tree_reading *r, struct data_tree *map, const struct data_tree *from)
 {
 	int rc = 0;
 
@@ -196,14 +197,14 @@ static int merge(struct reading *r, struct tree *map, const struct tree *from)
 	return rc;
 }
 
-static int read_map(struct reading *r, unsigned depth, struct tree *t)
+static int read_map(struct tree_reading *r, unsigned depth, struct data_tree *t)
 {
-	const struct tree *merged[8];
+	const struct data_tree *merged[8];
 	unsigned merged_n = 0;
 	int rc = next(r);
 
 	while (!rc && r->event.type != YAML_MAPPING_END_EVENT) {
-		struct tree *key, *item;
+		struct data_tree *key, *item;
 		rc = read_node(r, depth, &key);
 		if (!rc && key->kind != TREE_TEXT)
 			rc = err_set(r->e, ERR_INVALID,
@@ -236,12 +237,12 @@ static int read_map(struct reading *r, unsigned depth, struct tree *t)
 	return rc;
 }
 
-static int read_list(struct reading *r, unsigned depth, struct tree *t)
+static int read_list(struct tree_reading *r, unsigned depth, struct data_tree *t)
 {
 	int rc = next(r);
 
 	while (!rc && r->event.type != YAML_SEQUENCE_END_EVENT) {
-		struct tree *item;
+		struct data_tree *item;
 		rc = read_node(r, depth, &item);
 		if (!rc)
 			rc = grow(r, t);
@@ -255,11 +256,11 @@ static int read_list(struct reading *r, unsigned depth, struct tree *t)
 }
 
 /* Reads the node whose first event is the current one. Its last event is current afterwards. */
-static int read_node(struct reading *r, unsigned depth, struct tree **ret_tree)
+static int read_node(struct tree_reading *r, unsigned depth, struct data_tree **ret_tree)
 {
 	const yaml_char_t *anchor = NULL;
 	char *name;
-	struct tree *t;
+	struct data_tree *t;
 	int rc;
 
 	if (r->event.type == YAML_ALIAS_EVENT)
@@ -302,9 +303,9 @@ static int read_node(struct reading *r, unsigned depth, struct tree **ret_tree)
 	return 0;
 }
 
-static int read_stream(struct reading *r, struct tree **ret_tree)
+static int read_stream(struct tree_reading *r, struct data_tree **ret_tree)
 {
-	struct tree *t = NULL;
+	struct data_tree *t = NULL;
 	int rc = next(r); /* start of the stream */
 
 	if (!rc)
@@ -328,10 +329,10 @@ static int read_stream(struct reading *r, struct tree **ret_tree)
 	return rc;
 }
 
-int tree_parse(struct tree **ret_tree, struct pool *pool, struct slice text, const char *path,
+int tree_parse(struct data_tree **ret_tree, struct pool *pool, struct slice text, const char *path,
 	       struct err *e)
 {
-	struct reading *r = calloc(1, sizeof *r);
+	struct tree_reading *r = calloc(1, sizeof *r);
 	int rc;
 
 	if (!r || !yaml_parser_initialize(&r->parser)) {
@@ -351,7 +352,7 @@ int tree_parse(struct tree **ret_tree, struct pool *pool, struct slice text, con
 	return rc;
 }
 
-const struct tree *tree_get(const struct tree *t, const char *key)
+const struct data_tree *tree_get(const struct data_tree *t, const char *key)
 {
 	for (uint32_t i = 0; t && t->kind == TREE_MAP && i < t->n; i++) {
 		if (strcmp(t->keys[i]->text, key) == 0)
@@ -360,14 +361,14 @@ const struct tree *tree_get(const struct tree *t, const char *key)
 	return NULL;
 }
 
-bool tree_is_null(const struct tree *t)
+bool tree_is_null(const struct data_tree *t)
 {
 	return !t ||
 	       (t->kind == TREE_TEXT && !t->quoted &&
 		(!t->text[0] || strcmp(t->text, "~") == 0 || strcasecmp(t->text, "null") == 0));
 }
 
-bool tree_bool(const struct tree *t, bool *ret_value)
+bool tree_bool(const struct data_tree *t, bool *ret_value)
 {
 	static const char *const words[] = {"true", "yes", "on", "false", "no", "off"};
 
@@ -407,7 +408,7 @@ static bool is_number(const char *s)
 	return !*s;
 }
 
-void tree_json(struct buf *b, const struct tree *t)
+void tree_json(struct buf *b, const struct data_tree *t)
 {
 	bool truth;
 

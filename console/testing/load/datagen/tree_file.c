@@ -31,7 +31,7 @@ static int decode(struct buf *text, const char *path, struct err *e)
 		       path, line);
 }
 
-int tree_decode(struct tree **ret_tree, struct pool *pool, struct slice text, const char *path,
+int tree_decode(struct data_tree **ret_tree, struct pool *pool, struct slice text, const char *path,
 		struct err *e)
 {
 	struct buf utf8;
@@ -47,7 +47,7 @@ int tree_decode(struct tree **ret_tree, struct pool *pool, struct slice text, co
 	return rc;
 }
 
-int tree_read(struct tree **ret_tree, struct pool *pool, const char *path, const char *what,
+int tree_read(struct data_tree **ret_tree, struct pool *pool, const char *path, const char *what,
 	      struct err *e)
 {
 	struct buf text;

@@ -18,19 +18,19 @@ static unsigned long long mib(uint64_t bytes)
 }
 
 /* The server's connection limit, which allows for the connections of every worker. */
-static unsigned connections(const struct plan *p)
+static unsigned connections(const struct deploy_plan *p)
 {
 	return 200 + 16 * p->options.workers;
 }
 
 /* Whole processors, at least one. */
-static unsigned processors(const struct plan *p)
+static unsigned processors(const struct deploy_plan *p)
 {
 	return (p->options.cpu_milli + 999) / 1000;
 }
 
 /* Size of the database's redo log or WAL, limited so that space remains for the data. */
-static uint64_t log_bytes(const struct plan *p, uint64_t least)
+static uint64_t log_bytes(const struct deploy_plan *p, uint64_t least)
 {
 	const struct plan_options *o = &p->options;
 
@@ -40,7 +40,7 @@ static uint64_t log_bytes(const struct plan *p, uint64_t least)
 /* While the image initializes its data, a temporary server listens on the Unix socket only, and is
  * then restarted. So health checks use TCP. */
 
-static void fill_mysql(struct plan *p, struct plan_service *s, uint64_t memory)
+static void fill_mysql(struct deploy_plan *p, struct plan_service *s, uint64_t memory)
 {
 	plan_set(p, s, "MYSQL_ROOT_PASSWORD_FILE", PLAN_PASSWORD);
 	plan_set(p, s, "MYSQL_DATABASE", PLAN_NAME);
@@ -60,7 +60,7 @@ static void fill_mysql(struct plan *p, struct plan_service *s, uint64_t memory)
 	plan_word(p, &s->health, "--silent");
 }
 
-static void fill_postgresql(struct plan *p, struct plan_service *s, uint64_t memory)
+static void fill_postgresql(struct deploy_plan *p, struct plan_service *s, uint64_t memory)
 {
 	static const char *const fixed[] = {"--wal_level=minimal",	"--max_wal_senders=0",
 					    "--synchronous_commit=off", "--fsync=off",
@@ -86,7 +86,7 @@ static void fill_postgresql(struct plan *p, struct plan_service *s, uint64_t mem
 /* Runs the image's own entrypoint with the password in an environment variable. The image cannot be
  * given the file: it would read it as a user without permission, or some versions would not read
  * it. */
-static void enter_with_password(struct plan *p, struct plan_service *s, const char *variable,
+static void enter_with_password(struct deploy_plan *p, struct plan_service *s, const char *variable,
 				const char *entrypoint)
 {
 	plan_word(p, &s->entrypoint, "bash");
@@ -98,14 +98,14 @@ static void enter_with_password(struct plan *p, struct plan_service *s, const ch
 
 /* A health check that only opens a TCP connection. The tools of Neo4j and Kafka would start a whole
  * Java runtime, on the CPU under test. */
-static void check_connection(struct plan *p, struct plan_service *s)
+static void check_connection(struct deploy_plan *p, struct plan_service *s)
 {
 	plan_word(p, &s->health, "bash");
 	plan_word(p, &s->health, "-c");
 	plan_word(p, &s->health, ": </dev/tcp/127.0.0.1/%u", s->ports[0]);
 }
 
-static void check_file(struct plan *p, struct plan_service *s, const char *path)
+static void check_file(struct deploy_plan *p, struct plan_service *s, const char *path)
 {
 	plan_word(p, &s->health, "test");
 	plan_word(p, &s->health, "-e");
@@ -115,7 +115,7 @@ static void check_file(struct plan *p, struct plan_service *s, const char *path)
 /* A replica set of one member, which with passwords needs a key file. The member calls itself
  * localhost, because on Kubernetes its Service leads nowhere until it is ready; workers therefore
  * connect directly. */
-static void fill_mongodb(struct plan *p, struct plan_service *s, uint64_t memory)
+static void fill_mongodb(struct deploy_plan *p, struct plan_service *s, uint64_t memory)
 {
 	static const char script[] =
 		"set -e\n"
@@ -144,7 +144,7 @@ static void fill_mongodb(struct plan *p, struct plan_service *s, uint64_t memory
 	check_file(p, s, "/tmp/ready");
 }
 
-static void fill_neo4j(struct plan *p, struct plan_service *s, uint64_t memory)
+static void fill_neo4j(struct deploy_plan *p, struct plan_service *s, uint64_t memory)
 {
 	enter_with_password(p, s, "NEO4J_AUTH=neo4j/", "tini -g -- /startup/docker-entrypoint.sh");
 	plan_word(p, &s->command, "neo4j");
@@ -161,7 +161,7 @@ static void fill_neo4j(struct plan *p, struct plan_service *s, uint64_t memory)
 
 /* One node that is broker and controller. What it tells clients to connect to is the name of its
  * service. */
-static void fill_kafka(struct plan *p, struct plan_service *s, uint64_t memory)
+static void fill_kafka(struct deploy_plan *p, struct plan_service *s, uint64_t memory)
 {
 	static const struct plan_pair fixed[] = {
 		{"KAFKA_NODE_ID", "1"},
@@ -190,7 +190,7 @@ static void fill_kafka(struct plan *p, struct plan_service *s, uint64_t memory)
 }
 
 /* A cluster of one node, which others reach by MySQL's protocol only. */
-static void fill_drover(struct plan *p, struct plan_service *s, uint64_t memory)
+static void fill_drover(struct deploy_plan *p, struct plan_service *s, uint64_t memory)
 {
 	static const char script[] = "set -e\n"
 				     "if [ ! -e c/cluster.ini ]; then\n"

@@ -22,7 +22,7 @@ struct database {
 	bool password;	      /* workers log in with one */
 	/* Adds command, environment and health check. memory_bytes is what the settings may count
 	 * on, without a tmpfs. */
-	void (*fill)(struct plan *p, struct plan_service *s, uint64_t memory_bytes);
+	void (*fill)(struct deploy_plan *p, struct plan_service *s, uint64_t memory_bytes);
 	/* Appends what readers of a table need to know; with it "EXTENSION/TABLE.EXTENSION" is
 	 * written beside the schema. NULL: nothing. */
 	void (*describe)(const struct data_table *t, struct buf *b);

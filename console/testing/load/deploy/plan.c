@@ -38,7 +38,7 @@ struct plan_text {
 	char text[];
 };
 
-static const char *keep(struct plan *p, const char *text, size_t n)
+static const char *keep(struct deploy_plan *p, const char *text, size_t n)
 {
 	struct plan_text *t = malloc(sizeof *t + n + 1);
 
@@ -53,7 +53,7 @@ static const char *keep(struct plan *p, const char *text, size_t n)
 	return t->text;
 }
 
-static const char *keep_printed(struct plan *p, const char *fmt, va_list ap)
+static const char *keep_printed(struct deploy_plan *p, const char *fmt, va_list ap)
 {
 	char *text;
 	int n = vasprintf(&text, fmt, ap);
@@ -67,7 +67,7 @@ static const char *keep_printed(struct plan *p, const char *fmt, va_list ap)
 	return kept;
 }
 
-const char *plan_text(struct plan *p, const char *fmt, ...)
+const char *plan_text(struct deploy_plan *p, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -78,13 +78,13 @@ const char *plan_text(struct plan *p, const char *fmt, ...)
 }
 
 /* Whether there is room for one more. */
-static bool has_room(struct plan *p, size_t n, size_t max)
+static bool has_room(struct deploy_plan *p, size_t n, size_t max)
 {
 	p->failed |= n >= max;
 	return n < max;
 }
 
-void plan_word(struct plan *p, struct plan_words *w, const char *fmt, ...)
+void plan_word(struct deploy_plan *p, struct plan_words *w, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -95,7 +95,7 @@ void plan_word(struct plan *p, struct plan_words *w, const char *fmt, ...)
 	va_end(ap);
 }
 
-void plan_set(struct plan *p, struct plan_service *s, const char *name, const char *fmt, ...)
+void plan_set(struct deploy_plan *p, struct plan_service *s, const char *name, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -107,13 +107,13 @@ void plan_set(struct plan *p, struct plan_service *s, const char *name, const ch
 	va_end(ap);
 }
 
-void plan_mount(struct plan *p, struct plan_service *s, const struct plan_mount *m)
+void plan_mount(struct deploy_plan *p, struct plan_service *s, const struct plan_mount *m)
 {
 	if (has_room(p, s->mounts_n, PLAN_MOUNTS_MAX))
 		s->mounts[s->mounts_n++] = *m;
 }
 
-void plan_note(struct plan *p, const char *fmt, ...)
+void plan_note(struct deploy_plan *p, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -124,13 +124,13 @@ void plan_note(struct plan *p, const char *fmt, ...)
 	va_end(ap);
 }
 
-static void add_volume(struct plan *p, struct plan_volume v)
+static void add_volume(struct deploy_plan *p, struct plan_volume v)
 {
 	if (has_room(p, p->volumes_n, PLAN_VOLUMES_MAX))
 		p->volumes[p->volumes_n++] = v;
 }
 
-const struct plan_volume *plan_volume_find(const struct plan *p, const char *name)
+const struct plan_volume *plan_volume_find(const struct deploy_plan *p, const char *name)
 {
 	for (size_t i = 0; i < p->volumes_n; i++) {
 		if (strcmp(p->volumes[i].name, name) == 0)
@@ -139,14 +139,15 @@ const struct plan_volume *plan_volume_find(const struct plan *p, const char *nam
 	return NULL;
 }
 
-const char *plan_namespace(const struct plan *p)
+const char *plan_namespace(const struct deploy_plan *p)
 {
 	return p->options.namespace ? p->options.namespace : PLAN_NAME;
 }
 
 /* --- services --- */
 
-static struct plan_service *add_service(struct plan *p, const char *part, enum plan_life life)
+static struct plan_service *add_service(struct deploy_plan *p, const char *part,
+					enum plan_life life)
 {
 	struct plan_service *s = &p->services[p->services_n++];
 
@@ -159,7 +160,7 @@ static struct plan_service *add_service(struct plan *p, const char *part, enum p
 }
 
 /* Adds a service that runs `drover load VERB`. */
-static struct plan_service *add_own(struct plan *p, const char *part, enum plan_life life,
+static struct plan_service *add_own(struct deploy_plan *p, const char *part, enum plan_life life,
 				    const char *verb)
 {
 	struct plan_service *s = add_service(p, part, life);
@@ -173,7 +174,8 @@ static struct plan_service *add_own(struct plan *p, const char *part, enum plan_
 	return s;
 }
 
-static void add_flag(struct plan *p, struct plan_service *s, const char *name, const char *value)
+static void add_flag(struct deploy_plan *p, struct plan_service *s, const char *name,
+		     const char *value)
 {
 	if (!value)
 		return;
@@ -181,14 +183,15 @@ static void add_flag(struct plan *p, struct plan_service *s, const char *name, c
 	plan_word(p, &s->command, "--%s=%s", name, value);
 }
 
-static void add_flags(struct plan *p, struct plan_service *s, const char *const *flags)
+static void add_flags(struct deploy_plan *p, struct plan_service *s, const char *const *flags)
 {
 	for (; flags && *flags; flags++)
 		plan_word(p, &s->command, "%s", *flags);
 }
 
 /* Mounts one of the plan's files, and names it in a flag. */
-static void add_file(struct plan *p, struct plan_service *s, const char *flag, const char *name)
+static void add_file(struct deploy_plan *p, struct plan_service *s, const char *flag,
+		     const char *name)
 {
 	const char *path = plan_text(p, PLAN_CONFIG "/%s", name);
 
@@ -196,8 +199,8 @@ static void add_file(struct plan *p, struct plan_service *s, const char *flag, c
 	plan_mount(p, s, &(struct plan_mount){.kind = PLAN_FILE, .source = name, .path = path});
 }
 
-static uint64_t raised(struct plan *p, const struct database *d, const char *what, uint64_t n,
-		       uint64_t least)
+static uint64_t raised(struct deploy_plan *p, const struct database *d, const char *what,
+		       uint64_t n, uint64_t least)
 {
 	if (n >= least)
 		return n;
@@ -206,7 +209,7 @@ static uint64_t raised(struct plan *p, const struct database *d, const char *wha
 	return least;
 }
 
-static struct plan_service *add_database(struct plan *p, const struct database *d)
+static struct plan_service *add_database(struct deploy_plan *p, const struct database *d)
 {
 	struct plan_options *o = &p->options;
 	uint64_t memory = raised(p, d, "memory", o->memory_bytes, d->memory_min);
@@ -238,13 +241,13 @@ static struct plan_service *add_database(struct plan *p, const struct database *
 	return s;
 }
 
-static void mount_data(struct plan *p, struct plan_service *s, const struct database *d)
+static void mount_data(struct deploy_plan *p, struct plan_service *s, const struct database *d)
 {
 	plan_mount(p, s,
 		   &(struct plan_mount){.kind = PLAN_VOLUME, .source = "data", .path = d->data});
 }
 
-static const char *address_at(struct plan *p, const struct database *d, const char *host)
+static const char *address_at(struct deploy_plan *p, const struct database *d, const char *host)
 {
 	const char *name = strstr(d->address, plan_text(p, "%s:%u", d->name, d->port));
 
@@ -253,7 +256,7 @@ static const char *address_at(struct plan *p, const struct database *d, const ch
 }
 
 /* What workers and the verification have in common. */
-static void aim(struct plan *p, struct plan_service *s, const struct database *d,
+static void aim(struct deploy_plan *p, struct plan_service *s, const struct database *d,
 		const struct plan_service *database)
 {
 	const struct plan_options *o = &p->options;
@@ -275,7 +278,7 @@ static void aim(struct plan *p, struct plan_service *s, const struct database *d
 		mount_data(p, s, d);
 }
 
-static void mount_results(struct plan *p, struct plan_service *s)
+static void mount_results(struct deploy_plan *p, struct plan_service *s)
 {
 	plan_mount(
 		p, s,
@@ -284,7 +287,8 @@ static void mount_results(struct plan *p, struct plan_service *s)
 
 /* The aggregator starts after the database, or it would count workers as missing while they cannot
  * run yet. */
-static struct plan_service *add_aggregator(struct plan *p, const struct plan_service *database)
+static struct plan_service *add_aggregator(struct deploy_plan *p,
+					   const struct plan_service *database)
 {
 	const struct plan_options *o = &p->options;
 	struct plan_service *s = add_own(p, "aggregator", PLAN_ONCE, "aggregate");
@@ -306,7 +310,7 @@ static struct plan_service *add_aggregator(struct plan *p, const struct plan_ser
 	return s;
 }
 
-static void add_worker(struct plan *p, const struct database *d, uint32_t i,
+static void add_worker(struct deploy_plan *p, const struct database *d, uint32_t i,
 		       const struct plan_service *database, const struct plan_service *aggregator)
 {
 	const struct plan_options *o = &p->options;
@@ -340,7 +344,7 @@ static void add_worker(struct plan *p, const struct database *d, uint32_t i,
 	s->waits[s->waits_n++] = aggregator;
 }
 
-static void add_verification(struct plan *p, const struct database *d,
+static void add_verification(struct deploy_plan *p, const struct database *d,
 			     const struct plan_service *database)
 {
 	struct plan_service *s = add_own(p, "verify", PLAN_ON_DEMAND, "verify");
@@ -356,7 +360,7 @@ static void add_verification(struct plan *p, const struct database *d,
 
 /* Adds a service that only sleeps, so that 'kubectl cp' can read the results and the files that
  * workers wrote. */
-static void add_keeper(struct plan *p, const struct database *d)
+static void add_keeper(struct deploy_plan *p, const struct database *d)
 {
 	struct plan_service *s = &p->keeper;
 
@@ -409,7 +413,7 @@ static int check(const struct plan_options *o, struct err *e)
 	return 0;
 }
 
-static int read_file(struct plan *p, const char *flag, const char *path, struct err *e)
+static int read_file(struct deploy_plan *p, const char *flag, const char *path, struct err *e)
 {
 	FILE *f = fopen(path, "re");
 	char *text = f ? malloc(SCHEMA_BYTES_MAX + 1) : NULL;
@@ -431,7 +435,8 @@ static int read_file(struct plan *p, const char *flag, const char *path, struct 
 					       path, SCHEMA_BYTES_MAX >> 20);
 }
 
-static void describe(struct plan *p, const struct database *d, const struct schema *schema)
+static void describe(struct deploy_plan *p, const struct database *d,
+		     const struct data_schema *schema)
 {
 	struct buf b;
 
@@ -450,7 +455,7 @@ static void describe(struct plan *p, const struct database *d, const struct sche
 	buf_done(&b);
 }
 
-static int check_tables(const struct schema *schema, const char *list, struct err *e)
+static int check_tables(const struct data_schema *schema, const char *list, struct err *e)
 {
 	char name[SCHEMA_NAME_MAX];
 
@@ -468,11 +473,11 @@ static int check_tables(const struct schema *schema, const char *list, struct er
 }
 
 /* What workers would refuse is refused now. */
-static int check_schema(struct plan *p, struct err *e)
+static int check_schema(struct deploy_plan *p, struct err *e)
 {
 	const struct database *d = database_find(p->options.source);
 	const struct source_kind *kind = source_kind_find(d->name);
-	struct schema *schema;
+	struct data_schema *schema;
 	int rc = p->options.duration ? source_kind_check_mixed(kind, e) : 0;
 
 	if (rc == 0)
@@ -488,7 +493,7 @@ static int check_schema(struct plan *p, struct err *e)
 	return rc;
 }
 
-static void fill(struct plan *p)
+static void fill(struct deploy_plan *p)
 {
 	const struct database *d = database_find(p->options.source);
 	struct plan_service *database = NULL;
@@ -515,13 +520,13 @@ static void fill(struct plan *p)
 	add_keeper(p, d);
 }
 
-int plan_make(struct plan **ret_plan, const struct plan_options *o, struct err *e)
+int plan_make(struct deploy_plan **ret_plan, const struct plan_options *o, struct err *e)
 {
 	int rc = check(o, e);
 
 	if (rc)
 		return rc;
-	struct plan *p = calloc(1, sizeof *p);
+	struct deploy_plan *p = calloc(1, sizeof *p);
 	/* The workers, the database, the aggregator and the verification. */
 	if (p)
 		p->services = calloc(o->workers + 3, sizeof *p->services);
@@ -546,7 +551,7 @@ int plan_make(struct plan **ret_plan, const struct plan_options *o, struct err *
 	return rc;
 }
 
-void plan_free(struct plan *p)
+void plan_free(struct deploy_plan *p)
 {
 	if (!p)
 		return;

@@ -151,7 +151,7 @@ struct plan_file {
 	struct slice text;
 };
 
-struct plan {
+struct deploy_plan {
 	struct plan_options options;
 	struct plan_service *services; /* the database, if there is one, comes first */
 	size_t services_n;
@@ -175,22 +175,23 @@ struct plan {
 #define PLAN_PASSWORD "/run/secrets/password"
 
 /* ERR_INVALID: the text names the flag or the line of the schema, and what would be right. */
-int plan_make(struct plan **ret_plan, const struct plan_options *o, struct err *e);
-void plan_free(struct plan *p); /* NULL is fine */
+int plan_make(struct deploy_plan **ret_plan, const struct plan_options *o, struct err *e);
+void plan_free(struct deploy_plan *p); /* NULL is fine */
 
 const struct plan_preset *plan_preset_find(const char *name); /* NULL: none */
-const struct plan_volume *plan_volume_find(const struct plan *p, const char *name);
-const char *plan_namespace(const struct plan *p);
+const struct plan_volume *plan_volume_find(const struct deploy_plan *p, const char *name);
+const char *plan_namespace(const struct deploy_plan *p);
 
 /* --- helpers for building a plan --- */
 
 /* All return texts that live as long as the plan; "" after a failure, which plan_make reports. */
-const char *plan_text(struct plan *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-void plan_word(struct plan *p, struct plan_words *w, const char *fmt, ...)
+const char *plan_text(struct deploy_plan *p, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+void plan_word(struct deploy_plan *p, struct plan_words *w, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
-void plan_set(struct plan *p, struct plan_service *s, const char *name, const char *fmt, ...)
+void plan_set(struct deploy_plan *p, struct plan_service *s, const char *name, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-void plan_mount(struct plan *p, struct plan_service *s, const struct plan_mount *m);
-void plan_note(struct plan *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void plan_mount(struct deploy_plan *p, struct plan_service *s, const struct plan_mount *m);
+void plan_note(struct deploy_plan *p, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

@@ -26,7 +26,7 @@ struct file {
 	bool marked; /* begins with MARK */
 };
 
-struct files {
+struct file_list {
 	const char *dir;
 	struct file *p;
 	size_t n;
@@ -36,13 +36,13 @@ struct files {
 
 /* --- paths --- */
 
-static void path_of(const struct files *f, const char *name, char ret_path[PATH_ROOM])
+static void path_of(const struct file_list *f, const char *name, char ret_path[PATH_ROOM])
 {
 	snprintf(ret_path, PATH_ROOM, "%s/%s", f->dir, name);
 }
 
 /* Reads at most size - 1 bytes of a file. Returns false if there is none. */
-static bool peek(const struct files *f, const char *name, char *ret_text, size_t size)
+static bool peek(const struct file_list *f, const char *name, char *ret_text, size_t size)
 {
 	char path[PATH_ROOM];
 
@@ -50,14 +50,14 @@ static bool peek(const struct files *f, const char *name, char *ret_text, size_t
 	return file_read_text(path, ret_text, size) >= 0;
 }
 
-static bool is_marked(const struct files *f, const char *name)
+static bool is_marked(const struct file_list *f, const char *name)
 {
 	char text[sizeof MARK];
 
 	return peek(f, name, text, sizeof text) && strcmp(text, MARK) == 0;
 }
 
-static bool is_there(const struct files *f, const char *name)
+static bool is_there(const struct file_list *f, const char *name)
 {
 	char path[PATH_ROOM];
 	struct stat s;
@@ -68,7 +68,7 @@ static bool is_there(const struct files *f, const char *name)
 
 /* --- texts --- */
 
-static struct file *add(struct files *f, const char *name, mode_t mode, bool marked)
+static struct file *add(struct file_list *f, const char *name, mode_t mode, bool marked)
 {
 	struct file *file = &f->p[f->n++];
 
@@ -81,7 +81,7 @@ static struct file *add(struct files *f, const char *name, mode_t mode, bool mar
 	return file;
 }
 
-static int make_password(struct files *f, struct err *e)
+static int make_password(struct file_list *f, struct err *e)
 {
 	static const char letters[] =
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
@@ -100,7 +100,7 @@ static int make_password(struct files *f, struct err *e)
 	return 0;
 }
 
-static int add_compose(struct files *f, const struct plan *p, struct err *e)
+static int add_compose(struct file_list *f, const struct deploy_plan *p, struct err *e)
 {
 	const struct engine_user user =
 		geteuid() ? engine_user(geteuid(), getegid()) : engine_user(PLAN_USER, PLAN_USER);
@@ -113,7 +113,7 @@ static int add_compose(struct files *f, const struct plan *p, struct err *e)
 	return compose_write_plan(p, &user, b, e);
 }
 
-static int add_kubernetes(struct files *f, const struct plan *p, struct err *e)
+static int add_kubernetes(struct file_list *f, const struct deploy_plan *p, struct err *e)
 {
 	struct kubernetes_documents d;
 	struct file *all = add(f, PLAN_KUBERNETES_FILE, 0644, true);
@@ -144,7 +144,7 @@ static int add_kubernetes(struct files *f, const struct plan *p, struct err *e)
 	return 0;
 }
 
-static void add_config(struct files *f, const struct plan_file *from)
+static void add_config(struct file_list *f, const struct plan_file *from)
 {
 	char name[sizeof f->p->name];
 
@@ -152,7 +152,8 @@ static void add_config(struct files *f, const struct plan_file *from)
 	buf_append(&add(f, name, 0644, false)->text, from->text.p, from->text.n);
 }
 
-static int add_all(struct files *f, const struct plan *p, unsigned platforms, struct err *e)
+static int add_all(struct file_list *f, const struct deploy_plan *p, unsigned platforms,
+		   struct err *e)
 {
 	int rc = p->secret ? make_password(f, e) : 0;
 
@@ -173,7 +174,7 @@ static int add_all(struct files *f, const struct plan *p, unsigned platforms, st
 
 /* --- the directory --- */
 
-static bool same_text(const struct files *f, const struct file *file)
+static bool same_text(const struct file_list *f, const struct file *file)
 {
 	size_t room = file->text.len + 2;
 	char *text = malloc(room);
@@ -185,7 +186,7 @@ static bool same_text(const struct files *f, const struct file *file)
 }
 
 /* Files that somebody else has made are not written over. */
-static int refuse_foreign(const struct files *f, struct err *e)
+static int refuse_foreign(const struct file_list *f, struct err *e)
 {
 	bool ours = is_marked(f, PLAN_COMPOSE_FILE) || is_marked(f, PLAN_KUBERNETES_FILE);
 
@@ -202,7 +203,7 @@ static int refuse_foreign(const struct files *f, struct err *e)
 	return 0;
 }
 
-static int make_directory(const struct files *f, const char *name, mode_t mode, struct err *e)
+static int make_directory(const struct file_list *f, const char *name, mode_t mode, struct err *e)
 {
 	char path[PATH_ROOM];
 
@@ -220,7 +221,7 @@ static int give(const char *path, struct err *e)
 	return 0;
 }
 
-static int write_file(const struct files *f, const struct file *file, struct err *e)
+static int write_file(const struct file_list *f, const struct file *file, struct err *e)
 {
 	char path[PATH_ROOM];
 
@@ -230,7 +231,7 @@ static int write_file(const struct files *f, const struct file *file, struct err
 
 /* Removes previously generated Kubernetes files: those for another source would otherwise be
  * applied together with the new ones. */
-static void remove_old_documents(const struct files *f)
+static void remove_old_documents(const struct file_list *f)
 {
 	char path[PATH_ROOM], name[300];
 
@@ -250,7 +251,7 @@ static void remove_old_documents(const struct files *f)
 }
 
 /* Creates the host directories that containers write to. */
-static int make_shown_dirs(const struct files *f, const struct plan *p, struct err *e)
+static int make_shown_dirs(const struct file_list *f, const struct deploy_plan *p, struct err *e)
 {
 	int rc = 0;
 
@@ -271,8 +272,8 @@ static int make_shown_dirs(const struct files *f, const struct plan *p, struct e
 	return rc;
 }
 
-static int make_directories(const struct files *f, const struct plan *p, unsigned platforms,
-			    struct err *e)
+static int make_directories(const struct file_list *f, const struct deploy_plan *p,
+			    unsigned platforms, struct err *e)
 {
 	int rc = make_directory(f, "", 0777, e);
 
@@ -287,7 +288,8 @@ static int make_directories(const struct files *f, const struct plan *p, unsigne
 	return rc || !(platforms & PLAN_COMPOSE) ? rc : make_shown_dirs(f, p, e);
 }
 
-static int write_all(const struct files *f, const struct plan *p, unsigned platforms, struct err *e)
+static int write_all(const struct file_list *f, const struct deploy_plan *p, unsigned platforms,
+		     struct err *e)
 {
 	char path[PATH_ROOM];
 	int rc = make_directories(f, p, platforms, e);
@@ -300,10 +302,10 @@ static int write_all(const struct files *f, const struct plan *p, unsigned platf
 	return rc || !p->secret ? rc : give(path, e);
 }
 
-int plan_files_write(const struct plan *p, const char *dir, unsigned platforms, bool dry_run,
+int plan_files_write(const struct deploy_plan *p, const char *dir, unsigned platforms, bool dry_run,
 		     struct buf *ret_names, struct err *e)
 {
-	struct files f = {.dir = dir, .p = calloc(FILES_MAX, sizeof *f.p)};
+	struct file_list f = {.dir = dir, .p = calloc(FILES_MAX, sizeof *f.p)};
 
 	if (!f.p)
 		return err_set(e, ERR_NOMEM, "no memory for the files");

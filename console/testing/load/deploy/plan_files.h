@@ -25,7 +25,7 @@ enum plan_platform { PLAN_COMPOSE = 1, PLAN_KUBERNETES = 2 };
 
 /* Makes the directory, too. ret_names gets the files' names, relative to it, each with a newline.
  * With dry_run all is checked and nothing written. ERR_EXISTS, ERR_IO, ERR_LIMIT. */
-int plan_files_write(const struct plan *p, const char *dir, unsigned platforms, bool dry_run,
+int plan_files_write(const struct deploy_plan *p, const char *dir, unsigned platforms, bool dry_run,
 		     struct buf *ret_names, struct err *e);
 
 #endif

@@ -24,9 +24,9 @@
 #define STOPPED_AT_ONCE 64
 #define ADDRESS_MAX 64
 
-struct run {
+struct plan_run {
 	const struct plan_run_options *o;
-	struct plan *plan;
+	struct deploy_plan *plan;
 	struct compose_tool tool;
 	char database[80]; /* its container; "": not known yet */
 	uint64_t next_check_ms;
@@ -75,7 +75,7 @@ int plan_run_check(const struct plan_options *o, struct err *e)
 	struct compose_tool t;
 	struct err why = {0};
 	char address[ADDRESS_MAX];
-	struct plan *p;
+	struct deploy_plan *p;
 	int rc = choose_address(o->listen, address, e);
 
 	if (rc == 0)
@@ -100,7 +100,7 @@ int plan_run_check(const struct plan_options *o, struct err *e)
 }
 
 /* Finds the database's container. Returns false while it has none, or if the test has none. */
-static bool find_database(struct run *r)
+static bool find_database(struct plan_run *r)
 {
 	const struct plan_service *first = &r->plan->services[0];
 
@@ -113,7 +113,7 @@ static bool find_database(struct run *r)
  * would wait for ever. */
 static void check_health(void *ctx)
 {
-	struct run *r = ctx;
+	struct plan_run *r = ctx;
 	const char *const args[] = {"healthcheck", "run", r->database, NULL};
 
 	if (!r->tool.podman || access("/run/systemd/system", F_OK) == 0 ||
@@ -125,7 +125,7 @@ static void check_health(void *ctx)
 }
 
 /* Workers would wait for minutes for a database that did not start, or was ended for its memory. */
-static int check_database(struct run *r, struct err *e)
+static int check_database(struct plan_run *r, struct err *e)
 {
 	const char *const inspect[] = {"inspect", "--format", "{{.State.Running}}", r->database,
 				       NULL};
@@ -146,7 +146,7 @@ static int check_database(struct run *r, struct err *e)
 		       r->plan->services[0].name);
 }
 
-static int down(struct run *r, struct err *e)
+static int down(struct plan_run *r, struct err *e)
 {
 	static const char *const args[] = {"down",	"--volumes", "--remove-orphans",
 					   "--timeout", "10",	     NULL};
@@ -155,9 +155,9 @@ static int down(struct run *r, struct err *e)
 }
 
 /* Workers end in order and report what they have; the database stays until then. */
-static void stop_workers(struct run *r)
+static void stop_workers(struct plan_run *r)
 {
-	const struct plan *p = r->plan;
+	const struct deploy_plan *p = r->plan;
 	const char *args[STOPPED_AT_ONCE + 4] = {"stop", "--timeout", "30"};
 
 	for (size_t i = 0, n = 3; i < p->services_n; i++) {
@@ -172,7 +172,7 @@ static void stop_workers(struct run *r)
 }
 
 /* Shows what the aggregator tells, until it ends, which it does after the last worker. */
-static int follow(struct run *r, struct err *e)
+static int follow(struct plan_run *r, struct err *e)
 {
 	char id[80];
 	const char *const args[] = {"logs", "--follow", id, NULL};
@@ -206,7 +206,7 @@ static int follow(struct run *r, struct err *e)
 	return rc;
 }
 
-static int begin(struct run *r, const char *dir, const char *project, struct err *e)
+static int begin(struct plan_run *r, const char *dir, const char *project, struct err *e)
 {
 	static const char *const up[] = {"up", "--detach", NULL};
 	char file[PATH_MAX + 64], id[80];
@@ -231,7 +231,7 @@ static int begin(struct run *r, const char *dir, const char *project, struct err
 	return rc;
 }
 
-static void tell_how_to_remove(const struct run *r)
+static void tell_how_to_remove(const struct plan_run *r)
 {
 	const struct compose_tool *t = &r->tool;
 
@@ -249,7 +249,7 @@ static void tell_how_to_remove(const struct run *r)
 int plan_run(const struct plan_run_options *o, bool *ret_stopped, struct err *e)
 {
 	struct plan_options options = *o->plan;
-	struct run r = {.o = o};
+	struct plan_run r = {.o = o};
 	char results[PATH_MAX], own_dir[PATH_MAX + 16], project[64], address[ADDRESS_MAX];
 	const char *dir = o->output_dir ? o->output_dir : own_dir;
 

@@ -13,7 +13,7 @@
 #define WRITE_BYTES_MAX (8u << 20) /* of one file */
 
 /* `u` can read and write the files that the containers mount. */
-int compose_write_plan(const struct plan *p, const struct engine_user *u, struct buf *b,
+int compose_write_plan(const struct deploy_plan *p, const struct engine_user *u, struct buf *b,
 		       struct err *e);
 
 /* Each document with the name of its file: "postgresql-statefulset.yaml". */
@@ -30,7 +30,7 @@ struct kubernetes_documents {
 };
 
 /* ERR_LIMIT: the schema is too long for a ConfigMap. */
-int kubernetes_write_plan(const struct plan *p, const char *password,
+int kubernetes_write_plan(const struct deploy_plan *p, const char *password,
 			  struct kubernetes_documents *ret_documents, struct err *e);
 void kubernetes_documents_done(struct kubernetes_documents *d);
 

@@ -56,7 +56,8 @@ static bool is_memory_volume(const struct plan_service *s, const struct plan_mou
 	return m->kind == PLAN_MEMORY && s->group;
 }
 
-static void put_mounts(const struct plan *p, const struct plan_service *s, struct yaml_out *y)
+static void put_mounts(const struct deploy_plan *p, const struct plan_service *s,
+		       struct yaml_out *y)
 {
 	char text[512], size[32];
 
@@ -160,7 +161,7 @@ static void put_network(const struct plan_service *s, struct yaml_out *y)
 	yaml_out_end(y);
 }
 
-static void put_service(const struct plan *p, const struct plan_service *s,
+static void put_service(const struct deploy_plan *p, const struct plan_service *s,
 			const struct engine_user *u, struct yaml_out *y)
 {
 	char text[96];
@@ -224,7 +225,7 @@ static void put_memory_volume(const struct plan_service *s, const struct plan_mo
 	yaml_out_end(y);
 }
 
-static void put_volumes(const struct plan *p, struct yaml_out *y)
+static void put_volumes(const struct deploy_plan *p, struct yaml_out *y)
 {
 	yaml_out_map(y, "volumes");
 	for (size_t i = 0; i < p->volumes_n; i++) {
@@ -243,7 +244,7 @@ static void put_volumes(const struct plan *p, struct yaml_out *y)
 	yaml_out_end(y);
 }
 
-int compose_write_plan(const struct plan *p, const struct engine_user *u, struct buf *b,
+int compose_write_plan(const struct deploy_plan *p, const struct engine_user *u, struct buf *b,
 		       struct err *e)
 {
 	struct yaml_out y;

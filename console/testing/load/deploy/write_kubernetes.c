@@ -62,7 +62,7 @@ static void put_labels(struct yaml_out *y, const char *key, const char *componen
 }
 
 /* Leaves the document's map open. */
-static void begin(const struct plan *p, struct yaml_out *y, struct buf *b, const char *api,
+static void begin(const struct deploy_plan *p, struct yaml_out *y, struct buf *b, const char *api,
 		  const char *kind, const char *name, const char *component)
 {
 	yaml_out_begin(y, b);
@@ -113,7 +113,7 @@ static void put_mount(struct yaml_out *y, const struct plan_mount *m)
 }
 
 /* Whether it is a volume that the StatefulSet claims for itself. */
-static bool is_own_claim(const struct plan *p, const struct plan_mount *m)
+static bool is_own_claim(const struct deploy_plan *p, const struct plan_mount *m)
 {
 	if (m->kind != PLAN_VOLUME)
 		return false;
@@ -123,15 +123,15 @@ static bool is_own_claim(const struct plan *p, const struct plan_mount *m)
 
 /* Whether it is a claim that several Pods mount. Each worker has its own results, and sends them to
  * the aggregator. */
-static bool is_common_claim(const struct plan *p, const struct plan_service *s,
+static bool is_common_claim(const struct deploy_plan *p, const struct plan_service *s,
 			    const struct plan_mount *m)
 {
 	return m->kind == PLAN_VOLUME && !is_own_claim(p, m) &&
 	       (s->collects || plan_volume_find(p, m->source)->shared);
 }
 
-static void put_volume(const struct plan *p, const struct plan_service *s, struct yaml_out *y,
-		       const struct plan_mount *m)
+static void put_volume(const struct deploy_plan *p, const struct plan_service *s,
+		       struct yaml_out *y, const struct plan_mount *m)
 {
 	char name[64], text[80];
 
@@ -276,7 +276,7 @@ static void put_waiting(const struct plan_service *s, struct yaml_out *y)
 		yaml_out_end(y);
 }
 
-static bool shares_files(const struct plan *p, const struct plan_service *s)
+static bool shares_files(const struct deploy_plan *p, const struct plan_service *s)
 {
 	for (size_t i = 0; i < s->mounts_n; i++) {
 		if (is_common_claim(p, s, &s->mounts[i]))
@@ -286,7 +286,8 @@ static bool shares_files(const struct plan *p, const struct plan_service *s)
 }
 
 /* Keeps Pods that share files on one machine: an ordinary volume cannot be mounted on several. */
-static void put_affinity(const struct plan *p, const struct plan_service *s, struct yaml_out *y)
+static void put_affinity(const struct deploy_plan *p, const struct plan_service *s,
+			 struct yaml_out *y)
 {
 	if (!shares_files(p, s))
 		return;
@@ -322,7 +323,7 @@ static void put_pod_security(const struct plan_service *s, struct yaml_out *y)
 	yaml_out_end(y);
 }
 
-static void put_pod(const struct plan *p, const struct plan_service *s, struct yaml_out *y)
+static void put_pod(const struct deploy_plan *p, const struct plan_service *s, struct yaml_out *y)
 {
 	yaml_out_map(y, "template");
 	yaml_out_map(y, "metadata");
@@ -374,8 +375,8 @@ static void put_claim_spec(struct yaml_out *y, uint64_t bytes)
 	yaml_out_end(y);
 }
 
-static int write_stateful_set(const struct plan *p, const struct plan_service *s, struct buf *b,
-			      struct err *e)
+static int write_stateful_set(const struct deploy_plan *p, const struct plan_service *s,
+			      struct buf *b, struct err *e)
 {
 	struct yaml_out y;
 	char name[64];
@@ -404,7 +405,7 @@ static int write_stateful_set(const struct plan *p, const struct plan_service *s
 	return end(&y, e);
 }
 
-static int write_job(const struct plan *p, const struct plan_service *s, struct buf *b,
+static int write_job(const struct deploy_plan *p, const struct plan_service *s, struct buf *b,
 		     struct err *e)
 {
 	struct yaml_out y;
@@ -419,7 +420,7 @@ static int write_job(const struct plan *p, const struct plan_service *s, struct 
 	return end(&y, e);
 }
 
-static int write_service(const struct plan *p, const struct plan_service *s, struct buf *b,
+static int write_service(const struct deploy_plan *p, const struct plan_service *s, struct buf *b,
 			 struct err *e)
 {
 	struct yaml_out y;
@@ -442,7 +443,7 @@ static int write_service(const struct plan *p, const struct plan_service *s, str
 	return end(&y, e);
 }
 
-static int write_config(const struct plan *p, struct buf *b, struct err *e)
+static int write_config(const struct deploy_plan *p, struct buf *b, struct err *e)
 {
 	struct yaml_out y;
 	size_t bytes = 0;
@@ -462,7 +463,8 @@ static int write_config(const struct plan *p, struct buf *b, struct err *e)
 	return end(&y, e);
 }
 
-static int write_secret(const struct plan *p, const char *password, struct buf *b, struct err *e)
+static int write_secret(const struct deploy_plan *p, const char *password, struct buf *b,
+			struct err *e)
 {
 	struct yaml_out y;
 
@@ -474,7 +476,7 @@ static int write_secret(const struct plan *p, const char *password, struct buf *
 	return end(&y, e);
 }
 
-static int write_claim(const struct plan *p, const struct plan_volume *v, struct buf *b,
+static int write_claim(const struct deploy_plan *p, const struct plan_volume *v, struct buf *b,
 		       struct err *e)
 {
 	struct yaml_out y;
@@ -502,7 +504,8 @@ static struct buf *document(struct kubernetes_documents *d, const char *part, co
 	return &d->p[d->n - 1].text;
 }
 
-static int write_services(const struct plan *p, struct kubernetes_documents *d, struct err *e)
+static int write_services(const struct deploy_plan *p, struct kubernetes_documents *d,
+			  struct err *e)
 {
 	int rc = 0;
 
@@ -523,7 +526,8 @@ static int write_services(const struct plan *p, struct kubernetes_documents *d, 
 
 /* kubectl applies a directory in the order of the file names. This file is kept apart, because
  * deleting a namespace also deletes what others have put into it. */
-static int write_namespace(const struct plan *p, struct kubernetes_documents *d, struct err *e)
+static int write_namespace(const struct deploy_plan *p, struct kubernetes_documents *d,
+			   struct err *e)
 {
 	struct yaml_out y;
 
@@ -532,7 +536,7 @@ static int write_namespace(const struct plan *p, struct kubernetes_documents *d,
 	return end(&y, e);
 }
 
-int kubernetes_write_plan(const struct plan *p, const char *password,
+int kubernetes_write_plan(const struct deploy_plan *p, const char *password,
 			  struct kubernetes_documents *ret_documents, struct err *e)
 {
 	/* One document each for Namespace, Secret, ConfigMap, keeper, volumes; two per service. */

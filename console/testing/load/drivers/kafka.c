@@ -13,7 +13,7 @@
 #define MESSAGE_BYTES_MAX (64u << 20)
 
 /* What has become of the messages of a batch. */
-struct outcome {
+struct batch_outcome {
 	uint32_t left;	 /* no answer yet */
 	uint32_t stored; /* the server has them */
 	uint32_t unsure; /* it may have them */
@@ -24,7 +24,7 @@ struct outcome {
 struct kafka {
 	struct source source;
 	struct kafka_client client;
-	struct outcome outcome;
+	struct batch_outcome outcome;
 	struct buf key, value;
 	const struct data_table *table; /* the table that the fields below describe */
 	struct json_row names;
@@ -34,7 +34,7 @@ struct kafka {
 static void on_sent(struct rd_kafka *rk, const struct rd_message *m, void *client)
 {
 	struct kafka *k = (struct kafka *)((char *)client - offsetof(struct kafka, client));
-	struct outcome *o = &k->outcome;
+	struct batch_outcome *o = &k->outcome;
 	enum rd_status status = m->err ? rd.message_status(m) : RD_PERSISTED;
 
 	(void)rk;
@@ -297,7 +297,7 @@ static void wait_for_answers(struct kafka *k, uint64_t end_ms)
 
 static int tell_failure(struct kafka *k, struct err *e)
 {
-	const struct outcome *o = &k->outcome;
+	const struct batch_outcome *o = &k->outcome;
 	char what[128];
 
 	if (!o->error)
@@ -329,7 +329,7 @@ static int kafka_write(struct source *s, const struct source_batch *b, uint64_t 
 	struct rd_topic *topic = rd.topic_new(k->client.producer, k->table->name, NULL);
 	if (!topic)
 		return kafka_client_error(&k->client, rd.last_error(), k->table->name, e);
-	k->outcome = (struct outcome){0};
+	k->outcome = (struct batch_outcome){0};
 	int error = 0;
 	uint64_t row = b->first;
 	for (; row < b->first + b->n && !error; row++) {

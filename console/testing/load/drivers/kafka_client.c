@@ -98,7 +98,7 @@ int kafka_client_error(struct kafka_client *c, int error, const char *what, stru
 
 /* --- connections --- */
 
-struct setting {
+struct kafka_setting {
 	const char *name, *value;
 };
 
@@ -120,7 +120,7 @@ static int set(struct configuring *g, const char *name, const char *value, struc
 	return 0;
 }
 
-static int set_all(struct configuring *g, const struct setting *s, struct err *e)
+static int set_all(struct configuring *g, const struct kafka_setting *s, struct err *e)
 {
 	int rc = 0;
 
@@ -162,7 +162,7 @@ static int set_security(struct configuring *g, struct err *e)
 {
 	static const char *const protocols[2][2] = {{"plaintext", "ssl"},
 						    {"sasl_plaintext", "sasl_ssl"}};
-	const struct setting settings[] = {
+	const struct kafka_setting settings[] = {
 		{"security.protocol",
 		 g->has_protocol ? NULL : protocols[g->has_user][g->tls_property]},
 		{"sasl.password", g->client->options.password},
@@ -177,12 +177,12 @@ static int set_security(struct configuring *g, struct err *e)
 }
 
 /* The address's properties override `defaults`, and not `fixed`. */
-static int configure(struct configuring *g, const struct setting *defaults,
-		     const struct setting *fixed, struct err *e)
+static int configure(struct configuring *g, const struct kafka_setting *defaults,
+		     const struct kafka_setting *fixed, struct err *e)
 {
 	struct kafka_client *c = g->client;
 	const struct address *a = &c->address;
-	const struct setting common[] = {
+	const struct kafka_setting common[] = {
 		{"bootstrap.servers", c->place},
 		{"client.id", "drover"},
 		/* The end of a batch must not wait for an acknowledgement of its beginning. */
@@ -210,9 +210,9 @@ static int configure(struct configuring *g, const struct setting *defaults,
 }
 
 static int connect_with(struct kafka_client *c, struct rd_conf *take_conf, bool consumer,
-			const struct setting *s, struct rd_kafka **ret, struct err *e)
+			const struct kafka_setting *s, struct rd_kafka **ret, struct err *e)
 {
-	static const struct setting none[] = {{0}};
+	static const struct kafka_setting none[] = {{0}};
 	struct configuring g = {.client = c, .conf = take_conf};
 	char text[256];
 	int rc = configure(&g, consumer ? none : s, consumer ? s : none, e);
@@ -266,7 +266,7 @@ int kafka_client_open(struct kafka_client *c, const struct connect_options *o,
 		address_place(&c->address.hosts[i], end, ADDRESS_PLACE_MAX - 1);
 	}
 	snprintf(timeout, sizeof(timeout), "%u", o->timeout_ms);
-	const struct setting settings[] = {
+	const struct kafka_setting settings[] = {
 		{"enable.idempotence", "true"},
 		{"message.timeout.ms", timeout},
 		{"linger.ms", "20"}, /* the end of a batch is sent at once, by flush */
@@ -331,7 +331,7 @@ int kafka_client_count(struct kafka_client *c, const char *topic, int partitions
 
 /* --- reading --- */
 
-struct reading {
+struct topic_reading {
 	const char *topic;
 	int partitions_n;
 	int64_t *ends; /* of each partition; 0: read to its end */
@@ -340,9 +340,9 @@ struct reading {
 	struct rd_partitions *partitions;
 };
 
-static int begin_reading(struct kafka_client *c, struct reading *r, struct err *e)
+static int begin_reading(struct kafka_client *c, struct topic_reading *r, struct err *e)
 {
-	static const struct setting settings[] = {
+	static const struct kafka_setting settings[] = {
 		{"group.id", "drover"}, /* the library wants one, but no group is joined */
 		{"enable.auto.commit", "false"},
 		{"enable.partition.eof", "true"},
@@ -375,7 +375,7 @@ static int begin_reading(struct kafka_client *c, struct reading *r, struct err *
 }
 
 /* Handles an event that is no message: the end of a partition, or an error. */
-static int on_event(struct kafka_client *c, struct reading *r, const struct rd_message *m,
+static int on_event(struct kafka_client *c, struct topic_reading *r, const struct rd_message *m,
 		    struct err *e)
 {
 	if (m->err != RD_ERR_PARTITION_EOF)
@@ -387,7 +387,7 @@ static int on_event(struct kafka_client *c, struct reading *r, const struct rd_m
 	return 0;
 }
 
-static int read_on(struct kafka_client *c, struct reading *r,
+static int read_on(struct kafka_client *c, struct topic_reading *r,
 		   int (*each)(void *ctx, const struct rd_message *m, struct err *e), void *ctx,
 		   struct err *e)
 {
@@ -417,7 +417,7 @@ int kafka_client_read(struct kafka_client *c, const char *topic,
 		      int (*each)(void *ctx, const struct rd_message *m, struct err *e), void *ctx,
 		      struct err *e)
 {
-	struct reading r = {.topic = topic};
+	struct topic_reading r = {.topic = topic};
 	int rc = kafka_client_partitions(c, topic, &r.partitions_n, e);
 
 	if (rc == 0 && r.partitions_n == 0)

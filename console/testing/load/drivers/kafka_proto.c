@@ -236,7 +236,7 @@ void kafka_proto_put(struct buf *b, const struct data_table *t, const struct cel
 
 /* --- reading --- */
 
-struct field {
+struct proto_field {
 	uint64_t number;
 	enum wire wire;
 	uint64_t v;	/* of a number */
@@ -273,11 +273,11 @@ static bool get_number(struct slice *s, enum wire wire, uint64_t *ret_v)
 	return true;
 }
 
-static bool get_field(struct slice *s, struct field *f)
+static bool get_field(struct slice *s, struct proto_field *f)
 {
 	uint64_t tag, n;
 
-	*f = (struct field){0};
+	*f = (struct proto_field){0};
 	if (!get_varint(s, &tag))
 		return false;
 	f->number = tag >> 3;
@@ -293,7 +293,7 @@ static bool get_field(struct slice *s, struct field *f)
 
 static bool get_timestamp(struct slice s, int64_t *ret_us)
 {
-	struct field f;
+	struct proto_field f;
 	int64_t seconds = 0, nanos = 0;
 
 	while (s.n) {
@@ -308,7 +308,7 @@ static bool get_timestamp(struct slice s, int64_t *ret_us)
 	return true;
 }
 
-static bool get_value(const struct data_type *type, const struct field *f, struct pool *pool,
+static bool get_value(const struct data_type *type, const struct proto_field *f, struct pool *pool,
 		      struct cell *c)
 {
 	enum form form = form_of(type);
@@ -349,11 +349,11 @@ static bool get_value(const struct data_type *type, const struct field *f, struc
 
 /* Reads the elements that one field holds, more than one if they are packed. to NULL: only counts.
  */
-static bool get_elements(const struct data_type *type, const struct field *f, struct pool *pool,
-			 struct cell *to, size_t *n)
+static bool get_elements(const struct data_type *type, const struct proto_field *f,
+			 struct pool *pool, struct cell *to, size_t *n)
 {
 	enum wire wire = forms[form_of(type)].wire;
-	struct field one = {.wire = wire};
+	struct proto_field one = {.wire = wire};
 	struct slice s = f->s;
 
 	if (f->wire == wire) {
@@ -378,7 +378,7 @@ static bool get_array(struct parsed_row *row, uint32_t column, struct slice mess
 
 	for (int pass = 0; pass < 2; pass++) {
 		struct slice s = message;
-		struct field f;
+		struct proto_field f;
 		if (pass && n && !(list = pool_take(&row->pool, n * sizeof(*list))))
 			return false;
 		n = 0;
@@ -402,7 +402,7 @@ static void begin_row(struct parsed_row *row)
 	}
 }
 
-static bool get_column(struct parsed_row *row, uint32_t column, const struct field *f,
+static bool get_column(struct parsed_row *row, uint32_t column, const struct proto_field *f,
 		       struct slice message)
 {
 	const struct data_type *type = &row->table->columns[column].type;
@@ -417,7 +417,7 @@ int kafka_proto_get(struct parsed_row *row, struct slice message, struct err *e)
 {
 	const struct data_table *t = row->table;
 	struct slice s = message;
-	struct field f;
+	struct proto_field f;
 
 	begin_row(row);
 	while (s.n) {

@@ -113,7 +113,7 @@ int neo4j_ask(struct neo4j_server *s, const char *table, json_t **ret_rows, uint
 			e, ERR_LIMIT,
 			"a request to Neo4j is larger than %zu MiB; choose a smaller --batch-size",
 			BODY_BYTES_MAX >> 20);
-	const struct http_request request = {.path = s->path, .body = buf_slice(&s->body)};
+	const struct http_client_request request = {.path = s->path, .body = buf_slice(&s->body)};
 	int rc = http_ask(s->http, &request, &s->answer, &status, &sent, e);
 	if (bytes)
 		*bytes += sent;

@@ -91,7 +91,7 @@ static void put_end(struct buf *b)
 /* --- parts of the page --- */
 
 /* Does nothing without a grid. `title` may be NULL. */
-static void put_grid(struct buf *b, const char *title, struct grid *take_grid)
+static void put_grid(struct buf *b, const char *title, struct report_grid *take_grid)
 {
 	if (take_grid && title)
 		buf_printf(b, "<h2>%s</h2>", title);

@@ -30,7 +30,7 @@ void aggregate_tables(const struct aggregate_worker *w, char *ret_text, size_t s
 		text_put(&t, "%s%s", i ? ", " : "", w->result->tables[i].name);
 }
 
-static void put_duration(struct grid *g, uint64_t ms, const char *mark)
+static void put_duration(struct report_grid *g, uint64_t ms, const char *mark)
 {
 	char text[METRIC_TEXT_MAX];
 
@@ -40,7 +40,7 @@ static void put_duration(struct grid *g, uint64_t ms, const char *mark)
 
 /* --- what each worker did --- */
 
-static void put_worker(struct grid *g, const struct aggregate_worker *w, bool mixed)
+static void put_worker(struct report_grid *g, const struct aggregate_worker *w, bool mixed)
 {
 	const struct result_phase *p = NULL;
 	char tables[1024];
@@ -64,7 +64,7 @@ static void put_worker(struct grid *g, const struct aggregate_worker *w, bool mi
 	details_value(g, p, mixed ? METRIC_OPS : METRIC_ROWS, "");
 }
 
-static struct grid *workers_grid(const struct aggregate *a, bool mixed)
+static struct report_grid *workers_grid(const struct aggregate *a, bool mixed)
 {
 	static const struct column filled[] = {
 		{"worker", "Worker", ALIGN_LEFT},
@@ -81,7 +81,7 @@ static struct grid *workers_grid(const struct aggregate *a, bool mixed)
 		{"ops_per_second", "Requests/s", ALIGN_RIGHT},
 	};
 	const struct result_phase *p = mixed ? &a->mixed : &a->populate;
-	struct grid *g = grid_new(mixed ? asked : filled, 5);
+	struct report_grid *g = grid_new(mixed ? asked : filled, 5);
 
 	for (size_t i = 0; i < a->workers_n; i++)
 		put_worker(g, &a->workers[i], mixed);
@@ -103,14 +103,14 @@ static const char *footnotes(void)
 
 /* --- errors and limits --- */
 
-static struct grid *errors_grid(const struct aggregate *a)
+static struct report_grid *errors_grid(const struct aggregate *a)
 {
 	static const struct column columns[] = {
 		{"errors", "Errors", ALIGN_RIGHT},
 		{"code", "Code", ALIGN_LEFT},
 		{"text", "Newest", ALIGN_LEFT},
 	};
-	struct grid *g = grid_new(columns, 3);
+	struct report_grid *g = grid_new(columns, 3);
 
 	for (size_t i = 0; i < a->errors_n; i++) {
 		details_count(g, a->errors[i].count);
@@ -120,14 +120,14 @@ static struct grid *errors_grid(const struct aggregate *a)
 	return g;
 }
 
-static struct grid *limits_grid(const struct aggregate *a, const struct limits *l)
+static struct report_grid *limits_grid(const struct aggregate *a, const struct limits *l)
 {
 	static const struct column columns[] = {
 		{"limit", "Fails if", ALIGN_LEFT},
 		{"measured", "Measured", ALIGN_LEFT},
 		{"crossed", "", ALIGN_LEFT},
 	};
-	struct grid *g = grid_new(columns, 3);
+	struct report_grid *g = grid_new(columns, 3);
 	char measured[200];
 
 	for (size_t i = 0; i < l->n; i++) {
@@ -158,7 +158,7 @@ static void show_verification(FILE *f, const struct aggregate *a)
 
 /* --- all of it --- */
 
-static void print_part(FILE *f, struct grid *take_grid, enum grid_form form)
+static void print_part(FILE *f, struct report_grid *take_grid, enum grid_form form)
 {
 	if (!take_grid)
 		return;
@@ -190,7 +190,7 @@ static void show_stages(FILE *f, const struct result_stages *s, enum grid_form f
 static void show(FILE *f, const struct aggregate *a, const struct limits *l, enum grid_form form)
 {
 	char troubles[2048];
-	struct grid *g = workers_grid(a, !a->populate.present && a->mixed.present);
+	struct report_grid *g = workers_grid(a, !a->populate.present && a->mixed.present);
 
 	grid_print(g, f, form);
 	grid_free(g);
@@ -229,7 +229,7 @@ void aggregate_tsv(FILE *f, const struct aggregate *a)
 		{"requests", "", 0}, {"errors", "", 0},		 {"populate_ms", "", 0},
 		{"mixed_ms", "", 0}, {"rows_per_second", "", 0},
 	};
-	struct grid *g = grid_new(columns, 8);
+	struct report_grid *g = grid_new(columns, 8);
 	static const struct result nothing;
 
 	for (size_t i = 0; i < a->workers_n; i++) {

@@ -74,7 +74,7 @@ static json_t *difference_json(const struct difference *d)
 	return o;
 }
 
-static void put_difference(struct grid *g, const struct difference *d)
+static void put_difference(struct report_grid *g, const struct difference *d)
 {
 	char text[METRIC_TEXT_MAX];
 
@@ -101,7 +101,7 @@ size_t compare_print(FILE *f, const struct comparison *c, enum output form)
 		{"a", c->names[0], ALIGN_RIGHT},   {"b", c->names[1], ALIGN_RIGHT},
 		{"change", "Change", ALIGN_RIGHT}, {"worse", "", ALIGN_LEFT},
 	};
-	struct grid *g = grid_new(columns, sizeof columns / sizeof columns[0]);
+	struct report_grid *g = grid_new(columns, sizeof columns / sizeof columns[0]);
 	json_t *list = json_array();
 	size_t worse = 0;
 

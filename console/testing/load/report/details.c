@@ -6,7 +6,7 @@
 
 #define ERROR_SPANS_MAX 10 /* of a phase; the last one takes all that follow */
 
-void details_count(struct grid *g, uint64_t n)
+void details_count(struct report_grid *g, uint64_t n)
 {
 	char text[METRIC_TEXT_MAX];
 
@@ -14,7 +14,7 @@ void details_count(struct grid *g, uint64_t n)
 	grid_cell(g, "%s", text);
 }
 
-static void put_number(struct grid *g, enum metric_id id, double value, const char *mark)
+static void put_number(struct report_grid *g, enum metric_id id, double value, const char *mark)
 {
 	char text[METRIC_TEXT_MAX];
 
@@ -22,7 +22,7 @@ static void put_number(struct grid *g, enum metric_id id, double value, const ch
 	grid_cell(g, "%.*s%s", (int)strcspn(text, " /"), text, mark);
 }
 
-void details_value(struct grid *g, const struct result_phase *p, enum metric_id id,
+void details_value(struct report_grid *g, const struct result_phase *p, enum metric_id id,
 		   const char *mark)
 {
 	double value;
@@ -35,7 +35,7 @@ void details_value(struct grid *g, const struct result_phase *p, enum metric_id 
 
 /* --- latencies --- */
 
-static void put_latencies(struct grid *g, const struct result_phase *p, size_t columns_n)
+static void put_latencies(struct report_grid *g, const struct result_phase *p, size_t columns_n)
 {
 	static const enum metric_id ids[] = {METRIC_OPS, METRIC_P50,  METRIC_P90,
 					     METRIC_P99, METRIC_P999, METRIC_MAX};
@@ -51,7 +51,7 @@ static void put_latencies(struct grid *g, const struct result_phase *p, size_t c
 }
 
 /* Fits into 80 columns; what rarely happens has columns only when it did. */
-struct grid *details_latencies(const struct aggregate *a)
+struct report_grid *details_latencies(const struct aggregate *a)
 {
 	static const struct column columns[] = {
 		{"phase", "Phase", ALIGN_LEFT},	      {"requests", "Requests", ALIGN_RIGHT},
@@ -68,7 +68,7 @@ struct grid *details_latencies(const struct aggregate *a)
 
 	if (!a->populate.present && !a->mixed.present)
 		return NULL;
-	struct grid *g = grid_new(columns, n);
+	struct report_grid *g = grid_new(columns, n);
 	for (int i = 0; i < 2; i++) {
 		if (!phases[i]->present)
 			continue;
@@ -113,7 +113,7 @@ const char *details_verdict(const struct aggregate *a, const struct limits *l)
 
 /* --- the timeline --- */
 
-static void put_span(struct grid *g, const char *phase, uint32_t from_ms, uint32_t to_ms)
+static void put_span(struct report_grid *g, const char *phase, uint32_t from_ms, uint32_t to_ms)
 {
 	char text[METRIC_TEXT_MAX];
 
@@ -124,7 +124,7 @@ static void put_span(struct grid *g, const char *phase, uint32_t from_ms, uint32
 	grid_cell(g, "%s", to_ms > from_ms ? text : "-");
 }
 
-static void put_event(struct grid *g, const char *phase, const struct result_event *v,
+static void put_event(struct report_grid *g, const char *phase, const struct result_event *v,
 		      size_t workers_n)
 {
 	put_span(g, phase, v->from_ms, v->to_ms);
@@ -137,8 +137,8 @@ static void put_event(struct grid *g, const char *phase, const struct result_eve
 }
 
 /* Puts the intervals with errors from *at on as one row, and moves *at past them. */
-static void put_errors(struct grid *g, const char *phase, const struct result_phase *p, size_t *at,
-		       bool all)
+static void put_errors(struct report_grid *g, const char *phase, const struct result_phase *p,
+		       size_t *at, bool all)
 {
 	uint32_t from_ms = *at ? p->intervals[*at - 1].at_ms : 0, to_ms = from_ms;
 	char text[METRIC_TEXT_MAX];
@@ -154,7 +154,7 @@ static void put_errors(struct grid *g, const char *phase, const struct result_ph
 	grid_cell(g, "%s error%s", text, errors == 1 ? "" : "s");
 }
 
-static void put_timeline(struct grid *g, const char *phase, const struct result_phase *p,
+static void put_timeline(struct report_grid *g, const char *phase, const struct result_phase *p,
 			 size_t workers_n)
 {
 	size_t event = 0, spans = 0;
@@ -178,7 +178,7 @@ static void put_timeline(struct grid *g, const char *phase, const struct result_
 	}
 }
 
-static struct grid *unless_empty(struct grid *take_grid)
+static struct report_grid *unless_empty(struct report_grid *take_grid)
 {
 	if (take_grid && grid_rows(take_grid))
 		return take_grid;
@@ -186,7 +186,7 @@ static struct grid *unless_empty(struct grid *take_grid)
 	return NULL;
 }
 
-struct grid *details_timeline(const struct aggregate *a)
+struct report_grid *details_timeline(const struct aggregate *a)
 {
 	static const struct column columns[] = {
 		{"phase", "During", ALIGN_LEFT},
@@ -194,7 +194,7 @@ struct grid *details_timeline(const struct aggregate *a)
 		{"length", "For", ALIGN_RIGHT},
 		{"event", "Event", ALIGN_LEFT},
 	};
-	struct grid *g = grid_new(columns, 4);
+	struct report_grid *g = grid_new(columns, 4);
 
 	put_timeline(g, "populate", &a->populate, a->workers_n);
 	put_timeline(g, "mixed", &a->mixed, a->workers_n);
@@ -203,7 +203,7 @@ struct grid *details_timeline(const struct aggregate *a)
 
 /* --- stages and settings --- */
 
-struct grid *details_stages(const struct result_stages *s)
+struct report_grid *details_stages(const struct result_stages *s)
 {
 	static const struct column columns[] = {
 		{"stage", "Stage", ALIGN_RIGHT},	 {"planned", "Planned/s", ALIGN_RIGHT},
@@ -216,7 +216,7 @@ struct grid *details_stages(const struct result_stages *s)
 					       [STAGE_EXCEEDED] = "exceeded",
 					       [STAGE_BEHIND] = "fell behind"};
 	static const enum metric_id ids[] = {METRIC_P50, METRIC_P99, METRIC_MAX};
-	struct grid *g = grid_new(columns, 8);
+	struct report_grid *g = grid_new(columns, 8);
 
 	for (size_t i = 0; i < s->n; i++) {
 		const struct result_stage *stage = &s->items[i];
@@ -234,7 +234,7 @@ struct grid *details_stages(const struct result_stages *s)
 	return unless_empty(g);
 }
 
-struct grid *details_settings(const struct aggregate *a)
+struct report_grid *details_settings(const struct aggregate *a)
 {
 	static const struct column columns[] = {
 		{"setting", "Setting", ALIGN_LEFT},
@@ -244,7 +244,7 @@ struct grid *details_settings(const struct aggregate *a)
 
 	if (!r || !r->settings_n)
 		return NULL;
-	struct grid *g = grid_new(columns, 2);
+	struct report_grid *g = grid_new(columns, 2);
 	grid_cell(g, "server");
 	grid_cell(g, "%s", r->server);
 	for (size_t i = 0; i < r->settings_n; i++) {

@@ -9,12 +9,12 @@
 #include "console/testing/load/report/grid.h"
 
 /* Requests and latencies of each phase, and of each kind of operation. */
-struct grid *details_latencies(const struct aggregate *a);
+struct report_grid *details_latencies(const struct aggregate *a);
 /* Outages, restarts and times with errors, in their order. */
-struct grid *details_timeline(const struct aggregate *a);
-struct grid *details_stages(const struct result_stages *s);
+struct report_grid *details_timeline(const struct aggregate *a);
+struct report_grid *details_stages(const struct result_stages *s);
 /* The flags that the workers ran with. */
-struct grid *details_settings(const struct aggregate *a);
+struct report_grid *details_settings(const struct aggregate *a);
 
 /* What a reader must know to understand the latencies; NULL: nothing. */
 const char *details_caveat(const struct aggregate *a);
@@ -22,8 +22,8 @@ const char *details_caveat(const struct aggregate *a);
 const char *details_verdict(const struct aggregate *a, const struct limits *l);
 
 /* These add a cell to the grid. Values have no unit, because the heading shows it. */
-void details_count(struct grid *g, uint64_t n);
-void details_value(struct grid *g, const struct result_phase *p, enum metric_id id,
+void details_count(struct report_grid *g, uint64_t n);
+void details_value(struct report_grid *g, const struct result_phase *p, enum metric_id id,
 		   const char *mark);
 
 #endif

@@ -14,7 +14,7 @@
 #define TICKS 4
 #define LATENCY_KEYS " <span class=key1>p50</span> <span class=key2>p99</span>"
 
-struct graph {
+struct report_graph {
 	const struct result_phase *phase;
 	enum graph_kind kind;
 	size_t n; /* intervals drawn */
@@ -28,7 +28,7 @@ static uint32_t begin_ms(const struct result_phase *p, size_t i)
 }
 
 /* The value of interval i. Line 0 is the rate, or p50 in a latency graph; line 1 is p99. */
-static double value(const struct graph *g, size_t i, int line)
+static double value(const struct report_graph *g, size_t i, int line)
 {
 	const struct result_interval *v = &g->phase->intervals[i];
 	uint32_t ms = result_interval_width_ms(g->phase, i);
@@ -41,7 +41,7 @@ static double value(const struct graph *g, size_t i, int line)
 	return ms ? (double)n * 1000 / ms : 0;
 }
 
-static bool has_value(const struct graph *g, size_t i)
+static bool has_value(const struct report_graph *g, size_t i)
 {
 	return i < g->n &&
 	       (g->kind != GRAPH_LATENCY || result_interval_measured(&g->phase->intervals[i]));
@@ -60,12 +60,12 @@ static double round_up(double most)
 	return 10 * unit;
 }
 
-static double x_of(const struct graph *g, uint32_t ms)
+static double x_of(const struct report_graph *g, uint32_t ms)
 {
 	return LEFT + (WIDTH - LEFT - RIGHT) * ms / (g->end_ms ? g->end_ms : 1);
 }
 
-static double y_of(const struct graph *g, double v)
+static double y_of(const struct report_graph *g, double v)
 {
 	return HEIGHT - BOTTOM - (HEIGHT - TOP - BOTTOM) * (v / g->top);
 }
@@ -81,7 +81,7 @@ static void short_text(double v, char *ret_text, size_t size)
 		snprintf(ret_text, size, "%.4g", v);
 }
 
-static void put_axes(struct buf *b, const struct graph *g)
+static void put_axes(struct buf *b, const struct report_graph *g)
 {
 	char text[METRIC_TEXT_MAX];
 
@@ -103,12 +103,12 @@ static void put_axes(struct buf *b, const struct graph *g)
 }
 
 /* A point stands in the middle of its interval. */
-static double middle(const struct graph *g, size_t i)
+static double middle(const struct report_graph *g, size_t i)
 {
 	return (x_of(g, begin_ms(g->phase, i)) + x_of(g, g->phase->intervals[i].at_ms)) / 2;
 }
 
-static void put_line(struct buf *b, const struct graph *g, int line)
+static void put_line(struct buf *b, const struct report_graph *g, int line)
 {
 	for (size_t i = 0; i < g->n; i++) {
 		if (!has_value(g, i))
@@ -134,7 +134,7 @@ static bool has_outage(const struct result_phase *p)
 	return false;
 }
 
-static void put_outages(struct buf *b, const struct graph *g)
+static void put_outages(struct buf *b, const struct report_graph *g)
 {
 	for (size_t i = 0; i < g->phase->events_n; i++) {
 		const struct result_event *v = &g->phase->events[i];
@@ -146,7 +146,7 @@ static void put_outages(struct buf *b, const struct graph *g)
 }
 
 /* Invisible columns whose titles browsers show. */
-static void put_values(struct buf *b, const struct graph *g)
+static void put_values(struct buf *b, const struct report_graph *g)
 {
 	char time[METRIC_TEXT_MAX], first[METRIC_TEXT_MAX], second[METRIC_TEXT_MAX];
 
@@ -178,7 +178,7 @@ void graph_put(struct buf *b, const struct result_phase *p, enum graph_kind kind
 		[GRAPH_LATENCY] = "Latency",
 		[GRAPH_ERRORS] = "Errors per second",
 	};
-	struct graph g = {.phase = p, .kind = kind, .n = p->intervals_n};
+	struct report_graph g = {.phase = p, .kind = kind, .n = p->intervals_n};
 	int lines = kind == GRAPH_LATENCY ? 2 : 1;
 	double most = 0;
 

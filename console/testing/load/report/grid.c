@@ -10,7 +10,7 @@
 #define CELL_COLUMNS_MAX 60 /* on a terminal, except in the last column */
 #define GRID_BYTES_MAX (16u << 20)
 
-struct grid {
+struct report_grid {
 	const struct column *columns;
 	size_t columns_n;
 	struct buf text;   /* each cell with its NUL */
@@ -18,9 +18,9 @@ struct grid {
 	struct buf rules;  /* size_t: rows above which there is a rule */
 };
 
-struct grid *grid_new(const struct column *columns, size_t n)
+struct report_grid *grid_new(const struct column *columns, size_t n)
 {
-	struct grid *g = malloc(sizeof *g);
+	struct report_grid *g = malloc(sizeof *g);
 
 	assert(n > 0 && n <= GRID_COLUMNS_MAX);
 	if (!g)
@@ -33,7 +33,7 @@ struct grid *grid_new(const struct column *columns, size_t n)
 	return g;
 }
 
-void grid_free(struct grid *g)
+void grid_free(struct report_grid *g)
 {
 	if (!g)
 		return;
@@ -43,7 +43,7 @@ void grid_free(struct grid *g)
 	free(g);
 }
 
-void grid_cell(struct grid *g, const char *fmt, ...)
+void grid_cell(struct report_grid *g, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -58,12 +58,12 @@ void grid_cell(struct grid *g, const char *fmt, ...)
 		buf_append(&g->starts, &at, sizeof at);
 }
 
-size_t grid_rows(const struct grid *g)
+size_t grid_rows(const struct report_grid *g)
 {
 	return g->starts.len / sizeof(size_t) / g->columns_n;
 }
 
-void grid_rule(struct grid *g)
+void grid_rule(struct report_grid *g)
 {
 	size_t row = g ? grid_rows(g) : 0;
 
@@ -71,7 +71,7 @@ void grid_rule(struct grid *g)
 		buf_append(&g->rules, &row, sizeof row);
 }
 
-static const char *cell(const struct grid *g, size_t row, size_t column)
+static const char *cell(const struct report_grid *g, size_t row, size_t column)
 {
 	size_t at;
 
@@ -79,7 +79,7 @@ static const char *cell(const struct grid *g, size_t row, size_t column)
 	return (const char *)g->text.data + at;
 }
 
-static bool ruled(const struct grid *g, size_t row)
+static bool ruled(const struct report_grid *g, size_t row)
 {
 	for (size_t i = 0; i + sizeof row <= g->rules.len; i += sizeof row) {
 		if (memcmp(g->rules.data + i, &row, sizeof row) == 0)
@@ -90,7 +90,7 @@ static bool ruled(const struct grid *g, size_t row)
 
 /* --- for people --- */
 
-static void put_rule(const struct grid *g, FILE *f, const size_t *widths)
+static void put_rule(const struct report_grid *g, FILE *f, const size_t *widths)
 {
 	const char *dash = output_utf8() ? "─" : "-";
 
@@ -101,7 +101,8 @@ static void put_rule(const struct grid *g, FILE *f, const size_t *widths)
 	fputs("\n", f);
 }
 
-static void put_padded(const struct grid *g, FILE *f, const char *text, size_t column, size_t width)
+static void put_padded(const struct report_grid *g, FILE *f, const char *text, size_t column,
+		       size_t width)
 {
 	struct slice s = slice_str(text);
 	size_t have = display_width(s);
@@ -124,7 +125,7 @@ static size_t wider(size_t width, const char *text)
 	return w > width ? w : width;
 }
 
-static void print_ruled(const struct grid *g, FILE *f)
+static void print_ruled(const struct report_grid *g, FILE *f)
 {
 	size_t widths[GRID_COLUMNS_MAX] = {0};
 
@@ -162,7 +163,7 @@ static void put_markdown(FILE *f, const char *text)
 	}
 }
 
-static void print_markdown(const struct grid *g, FILE *f)
+static void print_markdown(const struct report_grid *g, FILE *f)
 {
 	for (size_t i = 0; i < g->columns_n; i++)
 		fprintf(f, "| %s ", g->columns[i].title);
@@ -180,9 +181,9 @@ static void print_markdown(const struct grid *g, FILE *f)
 	}
 }
 
-static void print_tsv(const struct grid *g, FILE *f)
+static void print_tsv(const struct report_grid *g, FILE *f)
 {
-	struct table *t = table_new(g->columns, g->columns_n);
+	struct output_table *t = table_new(g->columns, g->columns_n);
 
 	for (size_t i = 0; t && i < grid_rows(g) * g->columns_n; i++)
 		table_cell(t, TINT_PLAIN, "%s", cell(g, i / g->columns_n, i % g->columns_n));
@@ -191,12 +192,12 @@ static void print_tsv(const struct grid *g, FILE *f)
 	table_free(t);
 }
 
-static bool is_whole(const struct grid *g)
+static bool is_whole(const struct report_grid *g)
 {
 	return g && buf_ok(&g->text) && buf_ok(&g->starts) && buf_ok(&g->rules);
 }
 
-static void put_html(const struct grid *g, struct buf *b, const char *tag, size_t column,
+static void put_html(const struct report_grid *g, struct buf *b, const char *tag, size_t column,
 		     const char *text)
 {
 	buf_printf(b, "%s<%s%s>", column ? "" : "<tr>", tag,
@@ -205,7 +206,7 @@ static void put_html(const struct grid *g, struct buf *b, const char *tag, size_
 	buf_printf(b, "</%s>", tag);
 }
 
-void grid_html(const struct grid *g, struct buf *b)
+void grid_html(const struct report_grid *g, struct buf *b)
 {
 	if (!is_whole(g)) {
 		b->failed = true;
@@ -222,7 +223,7 @@ void grid_html(const struct grid *g, struct buf *b)
 	buf_printf(b, "</table></div>");
 }
 
-void grid_print(const struct grid *g, FILE *f, enum grid_form form)
+void grid_print(const struct report_grid *g, FILE *f, enum grid_form form)
 {
 	if (!is_whole(g)) {
 		fprintf(stderr, "drover: no memory for a table of the report\n");

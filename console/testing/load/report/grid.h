@@ -15,17 +15,17 @@
 
 enum grid_form { GRID_RULED, GRID_MARKDOWN, GRID_TSV };
 
-struct grid;
+struct report_grid;
 
 /* The columns must outlive the grid. NULL: no memory; all functions accept it and do nothing. */
-struct grid *grid_new(const struct column *columns, size_t n);
-void grid_free(struct grid *g);
-void grid_cell(struct grid *g, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+struct report_grid *grid_new(const struct column *columns, size_t n);
+void grid_free(struct report_grid *g);
+void grid_cell(struct report_grid *g, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Separates the rows so far from the next ones. */
-void grid_rule(struct grid *g);
-void grid_print(const struct grid *g, FILE *f, enum grid_form form);
+void grid_rule(struct report_grid *g);
+void grid_print(const struct report_grid *g, FILE *f, enum grid_form form);
 /* With the classes of the report's page: wide, and n for numbers. */
-void grid_html(const struct grid *g, struct buf *b);
-size_t grid_rows(const struct grid *g); /* not NULL */
+void grid_html(const struct report_grid *g, struct buf *b);
+size_t grid_rows(const struct report_grid *g); /* not NULL */
 
 #endif

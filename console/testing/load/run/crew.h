@@ -64,12 +64,12 @@ struct crew {
 	uint64_t counted_us; /* what was planned before this time (clock_mono_us) is not counted */
 	uint64_t ends_us;    /* what is planned from then on is not part of the run; 0: no end */
 	uint32_t offset_ms;  /* length of the phase's earlier rounds */
-	struct pace pace;
+	struct load_pace pace;
 	uint32_t members_n;
 	/* Set by the functions below: */
 	struct crew_member *members;
 	struct crew_stripe *stripes; /* TALLY_STRIPES for each kind */
-	struct tally tally;
+	struct load_tally tally;
 	atomic_bool stop;
 	_Atomic uint32_t connected; /* members that connected, or failed to once */
 	_Atomic uint32_t running;

@@ -17,7 +17,7 @@ static FILE *open_below(const char *root, const char *path)
 	return fopen(whole, "re");
 }
 
-static void read_memory(struct environment *v, const char *root)
+static void read_memory(struct run_environment *v, const char *root)
 {
 	FILE *f = open_below(root, "/proc/meminfo");
 	char line[256];
@@ -44,14 +44,14 @@ static int read_numbers(const char *root, const char *path, uint64_t *a, uint64_
 	return n > 0 ? n : 0;
 }
 
-static void limit_memory(struct environment *v, uint64_t bytes)
+static void limit_memory(struct run_environment *v, uint64_t bytes)
 {
 	if (bytes && bytes < NO_LIMIT_V1 &&
 	    (!v->memory_limit_bytes || bytes < v->memory_limit_bytes))
 		v->memory_limit_bytes = bytes;
 }
 
-static void limit_cpu(struct environment *v, uint64_t quota_us, uint64_t period_us)
+static void limit_cpu(struct run_environment *v, uint64_t quota_us, uint64_t period_us)
 {
 	if (!quota_us || !period_us)
 		return;
@@ -63,7 +63,7 @@ static void limit_cpu(struct environment *v, uint64_t quota_us, uint64_t period_
 }
 
 /* A group's limits, version 2: memory.max, and "200000 100000" in cpu.max. */
-static void read_group(struct environment *v, const char *root, const char *group)
+static void read_group(struct run_environment *v, const char *root, const char *group)
 {
 	char path[4200];
 	uint64_t a = 0, b = 0;
@@ -76,7 +76,7 @@ static void read_group(struct environment *v, const char *root, const char *grou
 		limit_cpu(v, a, b);
 }
 
-static void read_group_v1(struct environment *v, const char *root, const char *controller,
+static void read_group_v1(struct run_environment *v, const char *root, const char *controller,
 			  const char *group)
 {
 	char path[4200];
@@ -99,7 +99,7 @@ static void read_group_v1(struct environment *v, const char *root, const char *c
 
 /* Reads the limits of a cgroup and all its ancestors. In a container the path may be the host's and
  * not exist: then only the root is read, which is the container's own cgroup. */
-static void read_groups(struct environment *v, const char *root, const char *controller,
+static void read_groups(struct run_environment *v, const char *root, const char *controller,
 			char *group)
 {
 	for (;;) {
@@ -118,7 +118,7 @@ static void read_groups(struct environment *v, const char *root, const char *con
 }
 
 /* Lines like "0::/user.slice" (version 2) and "4:cpu,cpuacct:/docker/…" (version 1). */
-static void read_limits(struct environment *v, const char *root)
+static void read_limits(struct run_environment *v, const char *root)
 {
 	FILE *f = open_below(root, "/proc/self/cgroup");
 	char line[4096];
@@ -197,7 +197,7 @@ static void read_dir(struct environment_dir *d, const char *path)
 	d->size_mb = (uint64_t)fs.f_blocks * (uint64_t)fs.f_bsize / MIB;
 }
 
-void environment_read(struct environment *v, const char *root, const char *const *dirs,
+void environment_read(struct run_environment *v, const char *root, const char *const *dirs,
 		      size_t dirs_n)
 {
 	cpu_set_t cpus;
@@ -212,7 +212,7 @@ void environment_read(struct environment *v, const char *root, const char *const
 		read_dir(&v->dirs[v->dirs_n++], dirs[i]);
 }
 
-void environment_print(FILE *f, const struct environment *v)
+void environment_print(FILE *f, const struct run_environment *v)
 {
 	fprintf(f, "=== Runtime Environment Verification ===\n");
 	fprintf(f, "CPU cores visible: %u\n", v->cpus);
@@ -250,7 +250,7 @@ static void compare(char *text, size_t size, const char *variable, const char *w
 			 has, wanted);
 }
 
-void environment_result(const struct environment *v, struct result_environment *ret_result)
+void environment_result(const struct run_environment *v, struct result_environment *ret_result)
 {
 	struct result_environment r = {.cpu_cores = v->cpus, .memory_mb = v->memory_mb};
 	double cpus = v->cpus, memory_mb = (double)v->memory_mb;

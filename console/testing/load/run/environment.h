@@ -24,7 +24,7 @@ struct environment_dir {
 	uint64_t size_mb;
 };
 
-struct environment {
+struct run_environment {
 	uint32_t cpus;
 	uint64_t memory_mb, available_mb;
 	/* Of the control group, versions 1 and 2; 0: no limit. */
@@ -36,10 +36,10 @@ struct environment {
 
 /* Reads /proc and /sys/fs/cgroup below `root`, which is "" but in tests. What cannot be read stays
  * 0. */
-void environment_read(struct environment *v, const char *root, const char *const *dirs,
+void environment_read(struct run_environment *v, const char *root, const char *const *dirs,
 		      size_t dirs_n);
-void environment_print(FILE *f, const struct environment *v);
+void environment_print(FILE *f, const struct run_environment *v);
 /* Compares it with what was asked for, and fills the result's part. */
-void environment_result(const struct environment *v, struct result_environment *ret_result);
+void environment_result(const struct run_environment *v, struct result_environment *ret_result);
 
 #endif

@@ -4,7 +4,7 @@
 #include "console/testing/load/run/fill_parents.h"
 
 struct filling {
-	const struct fill *fill;
+	const struct fill_phase *fill;
 	struct fill_parents parents;
 };
 
@@ -96,7 +96,7 @@ static int end_table(struct crew_member *m, struct sending *s, struct err *e)
 static int write_batch(struct crew_member *m, const struct progress_batch *b, bool first,
 		       struct err *e)
 {
-	const struct fill *f = ((struct filling *)m->crew->ctx)->fill;
+	const struct fill_phase *f = ((struct filling *)m->crew->ctx)->fill;
 	struct sending s = {.batch = {.first = b->first, .n = b->n, .again = b->again}};
 	struct tally_op op = {.rows = b->n};
 	uint64_t begun_us = 0;
@@ -116,7 +116,7 @@ static int write_batch(struct crew_member *m, const struct progress_batch *b, bo
 
 static int work(struct crew_member *m, struct err *e)
 {
-	const struct fill *f = ((struct filling *)m->crew->ctx)->fill;
+	const struct fill_phase *f = ((struct filling *)m->crew->ctx)->fill;
 	struct progress_batch b = {.range = SIZE_MAX};
 	int rc = 0;
 
@@ -133,13 +133,13 @@ static int work(struct crew_member *m, struct err *e)
 
 static void save(struct crew *c, const struct result_phase *so_far)
 {
-	const struct fill *f = ((struct filling *)c->ctx)->fill;
+	const struct fill_phase *f = ((struct filling *)c->ctx)->fill;
 
 	if (f->partial)
 		partial_save(f->partial, so_far);
 }
 
-static void put_parents_first(const struct fill *f)
+static void put_parents_first(const struct fill_phase *f)
 {
 	const struct data_table *tables = f->options->schema->tables;
 	size_t order[DEAL_TABLES_MAX];
@@ -153,7 +153,7 @@ static void put_parents_first(const struct fill *f)
 	progress_order(f->progress, order);
 }
 
-int fill_run(const struct fill *f, struct result *r, struct err *e)
+int fill_run(const struct fill_phase *f, struct result *r, struct err *e)
 {
 	struct filling g = {f,
 			    {.progress = f->progress,

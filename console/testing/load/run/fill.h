@@ -15,17 +15,17 @@
 #include "console/testing/load/run/progress.h"
 #include "console/testing/load/run/worker.h"
 
-struct fill {
+struct fill_phase {
 	const struct worker_options *options;
 	struct join *join;		 /* NULL: no coordinator */
 	const struct deal_range *ranges; /* table: index in the schema */
 	size_t ranges_n;
-	struct progress *progress;
+	struct run_progress *progress;
 	struct partial *partial; /* notes what is measured; NULL: nothing does */
 };
 
 /* Returns when all rows are written, or at the first failure that repeating does not help. Adds to
  * r->populate and the errors of r. */
-int fill_run(const struct fill *f, struct result *r, struct err *e);
+int fill_run(const struct fill_phase *f, struct result *r, struct err *e);
 
 #endif

@@ -7,7 +7,7 @@
 #define PAUSE_MIN_MS 2
 #define PAUSE_MAX_MS 500
 
-static bool refers_to(const struct schema *s, const struct data_table *t,
+static bool refers_to(const struct data_schema *s, const struct data_table *t,
 		      const struct data_table *parent)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++) {

@@ -14,7 +14,7 @@
 
 /* Shared by the members. Initialize the first three, and zero the rest. */
 struct fill_parents {
-	struct progress *progress;
+	struct run_progress *progress;
 	uint64_t started_ms;  /* of this worker, by the wall clock */
 	pthread_mutex_t lock; /* protects all below */
 	uint64_t rows;	      /* in all tables, when they were last counted */

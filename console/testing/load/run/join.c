@@ -290,7 +290,7 @@ static int split_address(struct join *j, const char *address, struct err *e)
 	return 0;
 }
 
-int join_new(struct join **ret_join, const struct join_options *o, struct err *e)
+int join_new(struct join **ret_join, const struct worker_join_options *o, struct err *e)
 {
 	struct join *j = calloc(1, sizeof *j);
 	int rc;

@@ -22,7 +22,7 @@
 
 enum join_phase { JOIN_POPULATE, JOIN_MIXED };
 
-struct join_options {
+struct worker_join_options {
 	const char *address;   /* of the coordinator: host:port */
 	const char *worker;    /* "worker-1" */
 	bool (*stopped)(void); /* asked while waiting, as cli_interrupted; may be NULL */
@@ -31,7 +31,7 @@ struct join_options {
 struct join;
 
 /* Does not wait for the coordinator. ERR_INVALID: the address or name has not the right form. */
-int join_new(struct join **ret_join, const struct join_options *o, struct err *e);
+int join_new(struct join **ret_join, const struct worker_join_options *o, struct err *e);
 /* Drops what has not been sent yet. NULL is fine. */
 void join_free(struct join *j);
 

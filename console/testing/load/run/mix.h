@@ -46,7 +46,7 @@ int mix_run(const struct mix *m, struct result *r, struct err *e);
 struct mix_ledger;
 
 /* ERR_INVALID: it is of another seed, or of tables that the schema does not have. */
-int mix_ledger_open(struct mix_ledger **ret_ledger, const char *path, const struct schema *s,
+int mix_ledger_open(struct mix_ledger **ret_ledger, const char *path, const struct data_schema *s,
 		    uint64_t seed, struct err *e);
 void mix_ledger_free(struct mix_ledger *l);
 /* Which versions a row may hold; false: the file knows nothing of this row. */

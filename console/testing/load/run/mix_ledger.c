@@ -14,7 +14,7 @@ struct mix_ledger {
 	size_t ranges_n;
 };
 
-void mix_title_write(struct buf *b, const struct schema *s, uint64_t seed, uint32_t hot_n,
+void mix_title_write(struct buf *b, const struct data_schema *s, uint64_t seed, uint32_t hot_n,
 		     const struct deal_range *ranges, size_t ranges_n)
 {
 	buf_printf(b, "{\"seed\":%" PRIu64 ",\"hot\":%" PRIu32 ",\"ranges\":[", seed, hot_n);
@@ -27,7 +27,7 @@ void mix_title_write(struct buf *b, const struct schema *s, uint64_t seed, uint3
 	buf_printf(b, "]}");
 }
 
-static int read_ranges(struct mix_ledger *l, const json_t *list, const struct schema *s,
+static int read_ranges(struct mix_ledger *l, const json_t *list, const struct data_schema *s,
 		       const char *path, struct err *e)
 {
 	uint64_t rows = 0;
@@ -56,8 +56,8 @@ static int read_ranges(struct mix_ledger *l, const json_t *list, const struct sc
 	return 0;
 }
 
-static int read_title(struct mix_ledger *l, const struct schema *s, uint64_t seed, const char *path,
-		      struct err *e)
+static int read_title(struct mix_ledger *l, const struct data_schema *s, uint64_t seed,
+		      const char *path, struct err *e)
 {
 	json_t *title = json_loads(versions_title(l->versions), 0, NULL);
 	int rc;
@@ -77,7 +77,7 @@ static int read_title(struct mix_ledger *l, const struct schema *s, uint64_t see
 	return rc;
 }
 
-int mix_ledger_open(struct mix_ledger **ret_ledger, const char *path, const struct schema *s,
+int mix_ledger_open(struct mix_ledger **ret_ledger, const char *path, const struct data_schema *s,
 		    uint64_t seed, struct err *e)
 {
 	struct mix_ledger *l = calloc(1, sizeof *l);

@@ -6,7 +6,7 @@
 #include "console/testing/load/datagen/schema.h"
 #include "console/testing/load/run/deal.h"
 
-void mix_title_write(struct buf *b, const struct schema *s, uint64_t seed, uint32_t hot_n,
+void mix_title_write(struct buf *b, const struct data_schema *s, uint64_t seed, uint32_t hot_n,
 		     const struct deal_range *ranges, size_t ranges_n);
 
 #endif

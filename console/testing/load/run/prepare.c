@@ -72,7 +72,7 @@ static int create(const struct prepare *p, size_t range, void *ctx, struct err *
 
 struct run_tables {
 	const struct data_table *by_rank[DEAL_TABLES_MAX];
-	struct table_list list;
+	struct data_table_list list;
 	bool linked; /* the schema connects them by a foreign key, which the source enforces */
 	struct found_database *found; /* NULL: it was not needed */
 	struct replace_plan plan;
@@ -140,7 +140,7 @@ static int check_parents(const struct prepare *p, const struct run_tables *all,
 
 /* Whether a table whose columns do not match the schema may be dropped. Release 0.2.0 dropped every
  * table, so this stays allowed for schemas that it could read, unless foreign keys are involved. */
-static bool may_drop_misfits(const struct schema *s, const struct run_tables *all)
+static bool may_drop_misfits(const struct data_schema *s, const struct run_tables *all)
 {
 	bool newer = s->plausible || all->plan.related;
 
@@ -214,7 +214,7 @@ static int replace(const struct prepare *p, size_t range, void *ctx, struct err 
 		fprintf(p->options->log, "Dropping a table that does not fit: %s\n", why.text);
 	if (!all->plan.keep || why.code)
 		return p->session->kind->drop(p->session->source, t, e);
-	return introspect_replace(all->found, p->session->source, (struct table_list){&t, 1},
+	return introspect_replace(all->found, p->session->source, (struct data_table_list){&t, 1},
 				  &all->plan, e);
 }
 
@@ -354,8 +354,8 @@ static bool may_have_older_rows(const struct worker_options *o)
 }
 
 int prepare_look(const struct source_kind *kind, const struct connect_options *source,
-		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, bool appends,
-		 struct err *e)
+		 const struct data_schema *s, const uint32_t *tables, uint32_t tables_n,
+		 bool appends, struct err *e)
 {
 	struct tables_found have_rows = {0};
 	struct source *connection;
@@ -377,7 +377,7 @@ int prepare_look(const struct source_kind *kind, const struct connect_options *s
 	return appends ? refuse_updates(&have_rows, e) : refuse(&have_rows, e);
 }
 
-void prepare_announce(struct source *source, const struct schema *s, const uint32_t *tables,
+void prepare_announce(struct source *source, const struct data_schema *s, const uint32_t *tables,
 		      uint32_t tables_n, FILE *out)
 {
 	struct worker_options o = {

@@ -27,17 +27,17 @@
  * not answer or that tables have rows. Changes nothing. appends: the error is worded for
  * --append with --duration. */
 int prepare_look(const struct source_kind *kind, const struct connect_options *source,
-		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, bool appends,
-		 struct err *e);
+		 const struct data_schema *s, const uint32_t *tables, uint32_t tables_n,
+		 bool appends, struct err *e);
 /* Likewise, for --replace: prints a notice if tables will keep their definitions. What goes wrong
  * is left to the workers to report. */
-void prepare_announce(struct source *source, const struct schema *s, const uint32_t *tables,
+void prepare_announce(struct source *source, const struct data_schema *s, const uint32_t *tables,
 		      uint32_t tables_n, FILE *out);
 
 struct prepare {
 	const struct worker_options *options;
 	struct session *session;
-	struct progress *progress;
+	struct run_progress *progress;
 	const struct deal_range *ranges; /* table: index in the schema */
 	size_t ranges_n;
 	/* Set for ranges that were written by an earlier process and are not there any more. */

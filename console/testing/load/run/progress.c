@@ -22,7 +22,7 @@
 #define BEGUN '-'
 #define DONE '#'
 
-struct progress {
+struct run_progress {
 	int fd;
 	char *path;
 	char *title;
@@ -42,7 +42,7 @@ struct progress {
 	uint64_t taken; /* of its batches, or skipped */
 };
 
-static int write_at(struct progress *p, const void *bytes, size_t n, uint64_t at, struct err *e)
+static int write_at(struct run_progress *p, const void *bytes, size_t n, uint64_t at, struct err *e)
 {
 	const char *from = bytes;
 
@@ -59,17 +59,17 @@ static int write_at(struct progress *p, const void *bytes, size_t n, uint64_t at
 	return 0;
 }
 
-static int write_state(struct progress *p, uint64_t batch, char state, struct err *e)
+static int write_state(struct run_progress *p, uint64_t batch, char state, struct err *e)
 {
 	return write_at(p, &state, 1, p->head_bytes + batch, e);
 }
 
-static uint64_t range_batches(const struct progress *p, size_t range)
+static uint64_t range_batches(const struct run_progress *p, size_t range)
 {
 	return p->starts[range + 1] - p->starts[range];
 }
 
-static int plan(struct progress *p, const struct progress_plan *o, struct err *e)
+static int plan(struct run_progress *p, const struct progress_plan *o, struct err *e)
 {
 	assert(o->batch > 0 && !strchr(o->title, '\n'));
 	p->fd = -1;
@@ -103,7 +103,7 @@ static int plan(struct progress *p, const struct progress_plan *o, struct err *e
 }
 
 /* Reads a file of the same test; leaves the state NEW if it is none. */
-static void adopt(struct progress *p)
+static void adopt(struct run_progress *p)
 {
 	size_t size = p->head_bytes + p->batches_n, first = strlen(FIRST_LINE);
 	char *head = malloc(p->head_bytes);
@@ -129,7 +129,7 @@ static void adopt(struct progress *p)
 
 /* Marks the last batch of each range to be sent again: source_kind.finish may not have been called,
  * and it needs a connection that has written to the table. */
-static void reopen_ends(struct progress *p)
+static void reopen_ends(struct run_progress *p)
 {
 	for (size_t i = 0; i < p->ranges_n; i++) {
 		uint64_t last = p->starts[i + 1] - 1;
@@ -138,7 +138,7 @@ static void reopen_ends(struct progress *p)
 	}
 }
 
-static void count_left(struct progress *p)
+static void count_left(struct run_progress *p)
 {
 	for (size_t i = 0; i < p->ranges_n; i++) {
 		p->left[i] = 0;
@@ -147,9 +147,9 @@ static void count_left(struct progress *p)
 	}
 }
 
-int progress_open(struct progress **ret_progress, const struct progress_plan *o, struct err *e)
+int progress_open(struct run_progress **ret_progress, const struct progress_plan *o, struct err *e)
 {
-	struct progress *p = calloc(1, sizeof *p);
+	struct run_progress *p = calloc(1, sizeof *p);
 	int rc;
 
 	if (!p)
@@ -178,7 +178,7 @@ int progress_open(struct progress **ret_progress, const struct progress_plan *o,
 	return 0;
 }
 
-void progress_free(struct progress *p)
+void progress_free(struct run_progress *p)
 {
 	if (!p)
 		return;
@@ -195,12 +195,12 @@ void progress_free(struct progress *p)
 	free(p);
 }
 
-enum progress_state progress_state(const struct progress *p)
+enum progress_state progress_state(const struct run_progress *p)
 {
 	return p->state;
 }
 
-int progress_begin(struct progress *p, struct err *e)
+int progress_begin(struct run_progress *p, struct err *e)
 {
 	int rc;
 
@@ -220,19 +220,19 @@ int progress_begin(struct progress *p, struct err *e)
 	return rc ? rc : write_at(p, p->states, p->batches_n, p->head_bytes, e);
 }
 
-int progress_note_appending(struct progress *p, struct err *e)
+int progress_note_appending(struct run_progress *p, struct err *e)
 {
 	const char state = APPENDING;
 
 	return write_at(p, &state, 1, STATE_AT, e);
 }
 
-bool progress_is_appending(const struct progress *p)
+bool progress_is_appending(const struct run_progress *p)
 {
 	return p->appending;
 }
 
-int progress_reset(struct progress *p, size_t range, bool again, struct err *e)
+int progress_reset(struct run_progress *p, size_t range, bool again, struct err *e)
 {
 	uint64_t from = p->starts[range], n = range_batches(p, range);
 
@@ -241,7 +241,7 @@ int progress_reset(struct progress *p, size_t range, bool again, struct err *e)
 	return write_at(p, p->states + from, n, p->head_bytes + from, e);
 }
 
-int progress_finish(struct progress *p, struct err *e)
+int progress_finish(struct run_progress *p, struct err *e)
 {
 	const char state = FINISHED;
 
@@ -249,12 +249,12 @@ int progress_finish(struct progress *p, struct err *e)
 	return write_at(p, &state, 1, STATE_AT, e);
 }
 
-void progress_order(struct progress *p, const size_t *ranges)
+void progress_order(struct run_progress *p, const size_t *ranges)
 {
 	memcpy(p->order, ranges, p->ranges_n * sizeof *ranges);
 }
 
-bool progress_is_due(struct progress *p, const struct progress_batch *b, bool own_range)
+bool progress_is_due(struct run_progress *p, const struct progress_batch *b, bool own_range)
 {
 	bool due = true;
 
@@ -268,7 +268,7 @@ bool progress_is_due(struct progress *p, const struct progress_batch *b, bool ow
 }
 
 /* Moves on to a batch that is not done. false: there is none. */
-static bool find_next(struct progress *p)
+static bool find_next(struct run_progress *p)
 {
 	for (; p->turn < p->ranges_n; p->turn++, p->taken = 0) {
 		size_t range = p->order[p->turn];
@@ -280,7 +280,7 @@ static bool find_next(struct progress *p)
 	return false;
 }
 
-int progress_take(struct progress *p, struct progress_batch *ret_batch, struct err *e)
+int progress_take(struct run_progress *p, struct progress_batch *ret_batch, struct err *e)
 {
 	struct progress_batch b = {0};
 	int rc = 0;
@@ -307,7 +307,7 @@ int progress_take(struct progress *p, struct progress_batch *ret_batch, struct e
 	return rc;
 }
 
-int progress_done(struct progress *p, const struct progress_batch *b, struct err *e)
+int progress_done(struct run_progress *p, const struct progress_batch *b, struct err *e)
 {
 	int rc = write_state(p, b->id, DONE, e);
 
@@ -318,7 +318,7 @@ int progress_done(struct progress *p, const struct progress_batch *b, struct err
 	return rc ? rc : last;
 }
 
-uint64_t progress_rows(const struct progress *p, size_t range)
+uint64_t progress_rows(const struct run_progress *p, size_t range)
 {
 	uint64_t rows = 0, last = p->starts[range + 1] - 1;
 

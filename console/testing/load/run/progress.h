@@ -33,24 +33,24 @@ enum progress_state {
 	PROGRESS_FINISHED,
 };
 
-struct progress;
+struct run_progress;
 
 /* Opens the file, if it is of the same test. It is made by progress_begin. ERR_REFUSED: another
  * process uses it. */
-int progress_open(struct progress **ret_progress, const struct progress_plan *p, struct err *e);
-void progress_free(struct progress *p);
-enum progress_state progress_state(const struct progress *p);
+int progress_open(struct run_progress **ret_progress, const struct progress_plan *p, struct err *e);
+void progress_free(struct run_progress *p);
+enum progress_state progress_state(const struct run_progress *p);
 
 /* Begins anew: nothing is written yet. */
-int progress_begin(struct progress *p, struct err *e);
+int progress_begin(struct run_progress *p, struct err *e);
 /* Notes that the tables may hold rows that this run has not written. Call after progress_begin. */
-int progress_note_appending(struct progress *p, struct err *e);
+int progress_note_appending(struct run_progress *p, struct err *e);
 /* Whether the unfinished run has noted that. */
-bool progress_is_appending(const struct progress *p);
+bool progress_is_appending(const struct run_progress *p);
 /* One range begins anew. `again`: some of its rows may be there. */
-int progress_reset(struct progress *p, size_t range, bool again, struct err *e);
+int progress_reset(struct run_progress *p, size_t range, bool again, struct err *e);
 /* Everything is done. */
-int progress_finish(struct progress *p, struct err *e);
+int progress_finish(struct run_progress *p, struct err *e);
 
 struct progress_batch {
 	uint64_t id;
@@ -61,17 +61,17 @@ struct progress_batch {
 };
 /* Before the first batch is taken: the order of the ranges, as their indices. By default it is that
  * of the plan. */
-void progress_order(struct progress *p, const size_t *ranges);
+void progress_order(struct run_progress *p, const size_t *ranges);
 /* Whether the ranges before that of a batch are done; with `own_range`, also the batches before it
  * in its own. */
-bool progress_is_due(struct progress *p, const struct progress_batch *b, bool own_range);
+bool progress_is_due(struct run_progress *p, const struct progress_batch *b, bool own_range);
 /* Takes the next batch that is not done and notes it as begun. Returns 1, 0: none is left, ERR_IO.
  */
-int progress_take(struct progress *p, struct progress_batch *ret_batch, struct err *e);
+int progress_take(struct run_progress *p, struct progress_batch *ret_batch, struct err *e);
 /* Returns 1 if all batches of the range are done now: call source_kind.finish then. */
-int progress_done(struct progress *p, const struct progress_batch *b, struct err *e);
+int progress_done(struct run_progress *p, const struct progress_batch *b, struct err *e);
 
 /* Number of rows of a range that are written. */
-uint64_t progress_rows(const struct progress *p, size_t range);
+uint64_t progress_rows(const struct run_progress *p, size_t range);
 
 #endif

@@ -26,22 +26,22 @@ struct process {
 	uint64_t again_ms; /* when to start it again; 0: not */
 };
 
-struct run {
+struct test_run {
 	const struct run_options *o;
 	struct coordinator *coordinator;
 	struct process *processes;
 	bool ending;
 };
 
-static void worker_path(const struct run *r, uint32_t worker, const char *extension, char *ret_path,
-			size_t size)
+static void worker_path(const struct test_run *r, uint32_t worker, const char *extension,
+			char *ret_path, size_t size)
 {
 	snprintf(ret_path, size, "%s/worker-%u.%s", r->o->results_dir, worker, extension);
 }
 
 /* --- processes --- */
 
-static int start_process(struct run *r, uint32_t worker, struct err *e)
+static int start_process(struct test_run *r, uint32_t worker, struct err *e)
 {
 	char name[32], json_path[4200], log_path[4200], workers[16];
 	const char *own[] = {"drover",
@@ -77,7 +77,7 @@ static int start_process(struct run *r, uint32_t worker, struct err *e)
 }
 
 /* The last line that it has written, which says why it ended. */
-static void last_words(const struct run *r, uint32_t worker, char *ret_text, size_t size)
+static void last_words(const struct test_run *r, uint32_t worker, char *ret_text, size_t size)
 {
 	char path[4200], tail[2048];
 	size_t n = 0;
@@ -101,7 +101,7 @@ static void last_words(const struct run *r, uint32_t worker, char *ret_text, siz
 }
 
 /* A worker's file counts, also if the coordinator did not hear of it. */
-static bool take_result(struct run *r, uint32_t worker)
+static bool take_result(struct test_run *r, uint32_t worker)
 {
 	char path[4200];
 	struct result *result;
@@ -111,7 +111,7 @@ static bool take_result(struct run *r, uint32_t worker)
 	       coordinator_take(r->coordinator, worker, result) == 0;
 }
 
-static void give_up(struct run *r, uint32_t worker, const char *how)
+static void give_up(struct test_run *r, uint32_t worker, const char *how)
 {
 	char words[300], why[ERR_TEXT_MAX];
 
@@ -121,7 +121,7 @@ static void give_up(struct run *r, uint32_t worker, const char *how)
 	coordinator_give_up(r->coordinator, worker, why);
 }
 
-static void process_ended(struct run *r, uint32_t worker, int status)
+static void process_ended(struct test_run *r, uint32_t worker, int status)
 {
 	struct process *p = &r->processes[worker - 1];
 	char how[100];
@@ -147,7 +147,7 @@ static void process_ended(struct run *r, uint32_t worker, int status)
 }
 
 /* Reaps ended workers and restarts those that are due. Returns how many run or await a restart. */
-static uint32_t look_after(struct run *r)
+static uint32_t look_after(struct test_run *r)
 {
 	uint32_t n = 0;
 	struct err e = {0};
@@ -169,12 +169,12 @@ static uint32_t look_after(struct run *r)
 
 static bool goes_on(void *ctx)
 {
-	struct run *r = ctx;
+	struct test_run *r = ctx;
 
 	return look_after(r) > 0 && !r->o->stopped();
 }
 
-static void signal_all(const struct run *r, int signal)
+static void signal_all(const struct test_run *r, int signal)
 {
 	for (uint32_t i = 0; i < r->o->workers_n; i++) {
 		if (r->processes[i].pid)
@@ -183,7 +183,7 @@ static void signal_all(const struct run *r, int signal)
 }
 
 /* Lets all workers end in order: requests under way are finished, and results written. */
-static void end_all(struct run *r)
+static void end_all(struct test_run *r)
 {
 	uint64_t until_ms = clock_mono_ms() + END_PATIENCE_MS;
 
@@ -203,7 +203,7 @@ static void end_all(struct run *r)
 
 /* --- all of it --- */
 
-static int start_all(struct run *r, struct err *e)
+static int start_all(struct test_run *r, struct err *e)
 {
 	int rc = 0;
 
@@ -213,7 +213,7 @@ static int start_all(struct run *r, struct err *e)
 }
 
 /* Another program may take a free port first: then the next one is tried. */
-static int listen_nearby(struct run *r, struct coordinator_options *c, struct err *e)
+static int listen_nearby(struct test_run *r, struct coordinator_options *c, struct err *e)
 {
 	char address[32];
 	int rc;
@@ -233,7 +233,7 @@ static int listen_nearby(struct run *r, struct coordinator_options *c, struct er
 int run_local(const struct run_options *o, struct aggregate **ret_aggregate, bool *ret_stopped,
 	      struct err *e)
 {
-	struct run r = {.o = o};
+	struct test_run r = {.o = o};
 	struct coordinator_options c = {
 		.listen = o->listen,
 		.workers_n = o->workers_n,

@@ -25,7 +25,7 @@ const struct source_kind *target_kind(const char *address)
 	return ini && !strstr(address, "://") ? source_kind_find("drover") : NULL;
 }
 
-static int find_kind(const struct cli *cli, struct target *t, struct err *e)
+static int find_kind(const struct cli *cli, struct load_target *t, struct err *e)
 {
 	const char *name = cli_text(cli, "source");
 	char known[256] = "";
@@ -43,7 +43,7 @@ static int find_kind(const struct cli *cli, struct target *t, struct err *e)
 }
 
 /* The password comes from a file's first line, because arguments show in the process list. */
-int target_read_password(struct target *t, const char *path, struct err *e)
+int target_read_password(struct load_target *t, const char *path, struct err *e)
 {
 	FILE *f = fopen(path, "re");
 
@@ -64,7 +64,7 @@ int target_read_password(struct target *t, const char *path, struct err *e)
 }
 
 /* MySQL and PostgreSQL have a default user. The others log in only if the address names one. */
-static bool uses_password(const struct target *t, const char *address)
+static bool uses_password(const struct load_target *t, const char *address)
 {
 	if (t->kind->traits & SOURCE_FILES)
 		return false;
@@ -73,7 +73,7 @@ static bool uses_password(const struct target *t, const char *address)
 	       strstr(address, "sasl.username=");
 }
 
-static int read_source(const struct cli *cli, struct target *t, struct err *e)
+static int read_source(const struct cli *cli, struct load_target *t, struct err *e)
 {
 	const char *address = cli_text(cli, "connection-string"),
 		   *password = cli_text(cli, "password-file");
@@ -99,7 +99,7 @@ static int read_source(const struct cli *cli, struct target *t, struct err *e)
 	return password ? target_read_password(t, password, e) : 0;
 }
 
-static int add_table(struct target *t, const char *name, struct err *e)
+static int add_table(struct load_target *t, const char *name, struct err *e)
 {
 	int table = schema_find_table(t->schema, name);
 
@@ -113,7 +113,7 @@ static int add_table(struct target *t, const char *name, struct err *e)
 	return 0;
 }
 
-static int read_tables(const struct cli *cli, struct target *t, struct err *e)
+static int read_tables(const struct cli *cli, struct load_target *t, struct err *e)
 {
 	const char *list = cli_text(cli, "tables");
 	int rc = 0;
@@ -137,7 +137,7 @@ static int read_tables(const struct cli *cli, struct target *t, struct err *e)
 	return rc;
 }
 
-static int make_empty_schema(struct target *t, struct err *e)
+static int make_empty_schema(struct load_target *t, struct err *e)
 {
 	t->schema = calloc(1, sizeof *t->schema);
 	if (t->schema)
@@ -149,7 +149,7 @@ static int make_empty_schema(struct target *t, struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory for a schema");
 }
 
-int target_read(const struct cli *cli, struct target *t, struct err *e)
+int target_read(const struct cli *cli, struct load_target *t, struct err *e)
 {
 	const char *schema = cli_text(cli, "schema");
 	int64_t rows = 0, seed = 0;
@@ -169,7 +169,7 @@ int target_read(const struct cli *cli, struct target *t, struct err *e)
 	return rc ? rc : read_tables(cli, t, e);
 }
 
-void target_done(struct target *t)
+void target_done(struct load_target *t)
 {
 	schema_free(t->schema);
 	explicit_bzero(t->password, sizeof t->password);

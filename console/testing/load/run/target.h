@@ -25,10 +25,10 @@
 
 #define TARGET_PASSWORD_MAX 1024
 
-struct target {
+struct load_target {
 	/* Set before target_read: without --schema, the schema has no tables. */
 	bool schema_optional;
-	struct schema *schema;
+	struct data_schema *schema;
 	const struct source_kind *kind;
 	struct connect_options source;
 	uint32_t tables[DEAL_TABLES_MAX];
@@ -44,9 +44,9 @@ const struct source_kind *target_kind(const char *address);
 
 /* Reads the flags and the files they name. ERR_INVALID, ERR_NOT_FOUND: the text says which flag is
  * missing or wrong. */
-int target_read(const struct cli *cli, struct target *t, struct err *e);
+int target_read(const struct cli *cli, struct load_target *t, struct err *e);
 /* Sets t->source.password to the first line of a file. */
-int target_read_password(struct target *t, const char *path, struct err *e);
-void target_done(struct target *t);
+int target_read_password(struct load_target *t, const char *path, struct err *e);
+void target_done(struct load_target *t);
 
 #endif

@@ -18,7 +18,7 @@
 #include <stdio.h>
 
 struct verify_options {
-	const struct schema *schema;
+	const struct data_schema *schema;
 	const uint32_t *tables; /* indices of those to be compared */
 	uint32_t tables_n;
 	uint64_t rows_n; /* as when they were filled */

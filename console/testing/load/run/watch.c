@@ -31,13 +31,13 @@ static uint64_t more(uint64_t before, uint64_t now)
 }
 
 /* What the workers have reported of one phase since the line before. */
-struct news {
+struct phase_report {
 	bool any;
 	double rows, reads, updates; /* per second */
 	uint32_t silent_ms;	     /* the shortest time for which a worker has had no success */
 };
 
-static void add_rates(struct news *n, const struct result_counts *before,
+static void add_rates(struct phase_report *n, const struct result_counts *before,
 		      const struct result_counts *now, uint64_t ms)
 {
 	n->rows += (double)more(before->rows, now->rows) * 1000 / (double)ms;
@@ -55,11 +55,11 @@ static const struct result_phase *phase_of(const struct aggregate *a, size_t wor
 
 /* Workers report at their own times, so each one's counts are divided by the time that they cover.
  * One whose next report is not due yet is taken to be as fast as it was. */
-static struct news news_of(const struct aggregate *before, const struct aggregate *now, bool mixed,
-			   uint64_t wall_ms)
+static struct phase_report news_of(const struct aggregate *before, const struct aggregate *now,
+				   bool mixed, uint64_t wall_ms)
 {
 	static const struct result_counts zero;
-	struct news n = {.silent_ms = UINT32_MAX};
+	struct phase_report n = {.silent_ms = UINT32_MAX};
 
 	for (size_t i = 0; i < now->workers_n; i++) {
 		const struct result_phase *b = phase_of(before, i, mixed),
@@ -107,7 +107,7 @@ static void put_phase(struct text *t, const struct aggregate *before, const stru
 	const struct aggregate *earlier = before ? before : &none;
 	const struct result_phase *b = mixed ? &earlier->mixed : &earlier->populate,
 				  *p = mixed ? &now->mixed : &now->populate;
-	struct news n = news_of(before, now, mixed, wall_ms);
+	struct phase_report n = news_of(before, now, mixed, wall_ms);
 	struct hist h;
 
 	if (!n.any)

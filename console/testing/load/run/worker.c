@@ -15,7 +15,7 @@
 
 #define COORDINATOR_MS 30000 /* how long to look for the coordinator */
 
-struct worker {
+struct phase_worker {
 	const struct worker_options *o;
 	struct result *result;
 	struct deal_range ranges[DEAL_TABLES_MAX];
@@ -23,7 +23,7 @@ struct worker {
 	bool lost[DEAL_TABLES_MAX]; /* ranges whose rows vanished after an earlier run */
 	struct session session;	    /* for all but filling and the mixed phase */
 	atomic_bool stop;	    /* never set: o->stopped is used instead */
-	struct progress *progress;
+	struct run_progress *progress;
 	struct partial partial;
 	bool resumed; /* an earlier process has written some of the rows */
 	struct join *join;
@@ -45,7 +45,7 @@ int worker_file(const char *metrics, const char *extension, char *ret_path, size
 /* --- before anything is written --- */
 
 /* Asks the source about each table, and the generators for a first row. */
-static int deal(struct worker *w, struct err *e)
+static int deal(struct phase_worker *w, struct err *e)
 {
 	const struct worker_options *o = w->o;
 	struct rows_options ro = {.schema = o->schema, .seed = o->seed, .rows_n = o->rows_n};
@@ -67,12 +67,12 @@ static int deal(struct worker *w, struct err *e)
 	return 0;
 }
 
-static void check_environment(struct worker *w)
+static void check_environment(struct phase_worker *w)
 {
 	const struct worker_options *o = w->o;
 	char results[4096];
 	const char *dirs[2], *slash = strrchr(o->metrics, '/');
-	struct environment v;
+	struct run_environment v;
 	size_t n = 0;
 
 	snprintf(results, sizeof results, "%.*s", slash ? (int)(slash - o->metrics) : 1,
@@ -100,7 +100,7 @@ static uint64_t hash(const char *text)
 	return h;
 }
 
-static int open_progress(struct worker *w, struct err *e)
+static int open_progress(struct phase_worker *w, struct err *e)
 {
 	const struct worker_options *o = w->o;
 	struct buf title;
@@ -124,7 +124,7 @@ static int open_progress(struct worker *w, struct err *e)
 	return rc;
 }
 
-static void print_part(const struct worker *w)
+static void print_part(const struct phase_worker *w)
 {
 	const struct worker_options *o = w->o;
 
@@ -140,7 +140,7 @@ static void print_part(const struct worker *w)
 	fflush(o->log);
 }
 
-static int connect(struct worker *w, struct err *e)
+static int connect(struct phase_worker *w, struct err *e)
 {
 	const struct worker_options *o = w->o;
 	struct err why;
@@ -168,7 +168,7 @@ static int connect(struct worker *w, struct err *e)
 /* --- the phases --- */
 
 /* Without the coordinator a worker begins alone: its rows are needed all the same. */
-static int begin(struct worker *w, enum join_phase phase, struct err *e)
+static int begin(struct phase_worker *w, enum join_phase phase, struct err *e)
 {
 	struct err why = {0};
 	int rc = w->join ? join_begin(w->join, phase, COORDINATOR_MS, &why) : 0;
@@ -182,14 +182,14 @@ static int begin(struct worker *w, enum join_phase phase, struct err *e)
 	return rc;
 }
 
-static int fill(struct worker *w, const struct prepare *p, struct err *e)
+static int fill(struct phase_worker *w, const struct prepare *p, struct err *e)
 {
-	struct fill f = {.options = w->o,
-			 .join = w->join,
-			 .ranges = w->ranges,
-			 .ranges_n = w->ranges_n,
-			 .progress = w->progress,
-			 .partial = &w->partial};
+	struct fill_phase f = {.options = w->o,
+			       .join = w->join,
+			       .ranges = w->ranges,
+			       .ranges_n = w->ranges_n,
+			       .progress = w->progress,
+			       .partial = &w->partial};
 	int rc = begin(w, JOIN_POPULATE, e);
 
 	if (!rc && progress_state(w->progress) == PROGRESS_NEW)
@@ -202,7 +202,7 @@ static int fill(struct worker *w, const struct prepare *p, struct err *e)
 	return rc;
 }
 
-static struct mix mix_of(struct worker *w)
+static struct mix mix_of(struct phase_worker *w)
 {
 	return (struct mix){.options = w->o,
 			    .join = w->join,
@@ -212,7 +212,7 @@ static struct mix mix_of(struct worker *w)
 			    .partial = &w->partial};
 }
 
-static int mix(struct worker *w, struct err *e)
+static int mix(struct phase_worker *w, struct err *e)
 {
 	const struct worker_mix *o = &w->o->mix;
 	struct mix m = mix_of(w);
@@ -233,7 +233,7 @@ static int mix(struct worker *w, struct err *e)
 }
 
 /* If existing rows are kept, they hold earlier updates, so the old ledger must match this run. */
-static int check_ledger(struct worker *w, struct err *e)
+static int check_ledger(struct phase_worker *w, struct err *e)
 {
 	struct mix m = mix_of(w);
 	bool stays = progress_state(w->progress) == PROGRESS_UNFINISHED ||
@@ -242,7 +242,7 @@ static int check_ledger(struct worker *w, struct err *e)
 	return w->o->mix.duration_ms && !w->o->mix.workload && stays ? mix_check(&m, e) : 0;
 }
 
-static int forget_lost(struct worker *w, struct err *e)
+static int forget_lost(struct phase_worker *w, struct err *e)
 {
 	struct mix m = mix_of(w);
 	size_t lost = 0;
@@ -263,7 +263,7 @@ static int forget_lost(struct worker *w, struct err *e)
 }
 
 /* An earlier run with more workers has left ledgers that this one's workers do not replace. */
-static void forget_surplus(const struct worker *w)
+static void forget_surplus(const struct phase_worker *w)
 {
 	const char *slash = strrchr(w->o->metrics, '/');
 	int dir = slash ? (int)(slash + 1 - w->o->metrics) : 0;
@@ -277,7 +277,7 @@ static void forget_surplus(const struct worker *w)
 }
 
 /* Resumes an unfinished run, or discards old state that would be mistaken for this run's. */
-static void forget_or_resume(struct worker *w)
+static void forget_or_resume(struct phase_worker *w)
 {
 	if (progress_state(w->progress) == PROGRESS_UNFINISHED) {
 		w->resumed = true;
@@ -292,11 +292,11 @@ static void forget_or_resume(struct worker *w)
 	}
 }
 
-static int run(struct worker *w, bool *ret_begun, struct err *e)
+static int run(struct phase_worker *w, bool *ret_begun, struct err *e)
 {
-	struct join_options jo = {.address = w->o->coordinator,
-				  .worker = w->result->worker,
-				  .stopped = w->o->stopped};
+	struct worker_join_options jo = {.address = w->o->coordinator,
+					 .worker = w->result->worker,
+					 .stopped = w->o->stopped};
 	struct prepare p = {
 		.options = w->o, .session = &w->session, .ranges = w->ranges, .lost = w->lost};
 	int rc = worker_file(w->o->metrics, "progress", w->progress_path, sizeof w->progress_path,
@@ -337,7 +337,7 @@ static int run(struct worker *w, bool *ret_begun, struct err *e)
 }
 
 /* Batches that were sent again after a restart count once. */
-static void add_earlier(struct worker *w)
+static void add_earlier(struct phase_worker *w)
 {
 	struct result *r = w->result;
 	uint64_t rows = 0;
@@ -353,7 +353,7 @@ static void add_earlier(struct worker *w)
 
 /* --- the result --- */
 
-static int new_result(struct worker *w, struct err *e)
+static int new_result(struct phase_worker *w, struct err *e)
 {
 	struct result *r = calloc(1, sizeof *r);
 
@@ -377,7 +377,7 @@ static int new_result(struct worker *w, struct err *e)
 	return 0;
 }
 
-static void complete(struct worker *w, int rc, const struct err *why)
+static void complete(struct phase_worker *w, int rc, const struct err *why)
 {
 	struct result *r = w->result;
 
@@ -401,7 +401,7 @@ static void complete(struct worker *w, int rc, const struct err *why)
 
 /* The run is over when its result is written. A worker that was refused keeps the result of the run
  * before. */
-static int hand_over(struct worker *w, bool begun, struct err *e)
+static int hand_over(struct phase_worker *w, bool begun, struct err *e)
 {
 	struct err why = {0};
 	int rc = 0;
@@ -419,7 +419,7 @@ static int hand_over(struct worker *w, bool begun, struct err *e)
 
 int worker_run(const struct worker_options *o, struct result **ret_result, struct err *e)
 {
-	struct worker *w = calloc(1, sizeof *w);
+	struct phase_worker *w = calloc(1, sizeof *w);
 	struct err why = {0}, unwritten = {0};
 	bool begun = false;
 	int rc, written;

@@ -48,7 +48,7 @@ struct worker_mix {
 struct worker_options {
 	uint32_t worker; /* 1 to `workers` */
 	uint32_t workers;
-	const struct schema *schema;
+	const struct data_schema *schema;
 	const uint32_t *tables; /* indices of those to be filled */
 	uint32_t tables_n;
 	uint64_t rows_n; /* row count of tables for which the schema sets none */

@@ -9,7 +9,7 @@
 
 static_assert(SQL_WORKLOAD_OPERATIONS_MAX <= RESULT_KINDS_MAX, "each has its own result");
 
-struct running {
+struct running_mix {
 	struct crew_kind kinds[SQL_WORKLOAD_OPERATIONS_MAX];
 	struct sql_caller **callers; /* one for each member */
 	_Atomic uint64_t unexpected;
@@ -18,7 +18,7 @@ struct running {
 
 static struct sql_caller *caller_of(const struct crew_member *m)
 {
-	return ((struct running *)m->crew->ctx)->callers[m->id];
+	return ((struct running_mix *)m->crew->ctx)->callers[m->id];
 }
 
 static int prepare(struct crew_member *m, void *unused, struct err *e)
@@ -43,7 +43,7 @@ static int attempt(struct crew_member *m, void *ctx, struct err *e)
 
 static int operate(struct crew_member *m, uint64_t planned_us, uint64_t *now_us, struct err *e)
 {
-	struct running *g = m->crew->ctx;
+	struct running_mix *g = m->crew->ctx;
 	struct tally_op op = {0};
 	bool lost = false;
 
@@ -58,7 +58,7 @@ static int operate(struct crew_member *m, uint64_t planned_us, uint64_t *now_us,
 	return rc == ERR_NOT_FOUND || session_is_unknown(rc) ? 0 : rc;
 }
 
-static int make_callers(struct running *g, const struct worker_options *o, struct err *e)
+static int make_callers(struct running_mix *g, const struct worker_options *o, struct err *e)
 {
 	struct sql_caller_options c = {
 		.rows = {.schema = o->schema, .seed = o->seed, .rows_n = o->rows_n},
@@ -77,7 +77,7 @@ int workload_mix_run(const struct mix *m, struct result *r, struct err *e)
 {
 	const struct worker_options *o = m->options;
 	const struct sql_workload *w = o->mix.workload;
-	struct running g = {.callers = calloc(o->concurrency, sizeof *g.callers)};
+	struct running_mix g = {.callers = calloc(o->concurrency, sizeof *g.callers)};
 	struct drive d = {
 		.options = o,
 		.join = m->join,

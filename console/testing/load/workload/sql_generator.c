@@ -3,14 +3,15 @@
 #include "console/testing/load/datagen/number.h"
 
 /* Compound literals, which last until the end of their block. They need a variable `line`. */
-#define TEXT(s) (&(struct tree){.kind = TREE_TEXT, .line = line, .quoted = true, .text = (s)})
-#define TREES(...) ((struct tree *[]){__VA_ARGS__})
+#define TEXT(s) (&(struct data_tree){.kind = TREE_TEXT, .line = line, .quoted = true, .text = (s)})
+#define TREES(...) ((struct data_tree *[]){__VA_ARGS__})
 #define MAP(count, names, values) \
-	(&(struct tree){          \
+	(&(struct data_tree){     \
 		.kind = TREE_MAP, .line = line, .n = (count), .keys = (names), .items = (values)})
-#define LIST(item) (&(struct tree){.kind = TREE_LIST, .line = line, .n = 1, .items = TREES(item)})
+#define LIST(item) \
+	(&(struct data_tree){.kind = TREE_LIST, .line = line, .n = 1, .items = TREES(item)})
 
-static bool is_integer(const struct tree *t)
+static bool is_integer(const struct data_tree *t)
 {
 	char text[NUMBER_TEXT_MAX];
 	int64_t number;
@@ -22,10 +23,10 @@ static bool is_integer(const struct tree *t)
 	return strcmp(text, t->text) == 0;
 }
 
-static bool has_only_integers(const struct tree *definition)
+static bool has_only_integers(const struct data_tree *definition)
 {
-	const struct tree *value = tree_get(definition, "value"),
-			  *list = tree_get(definition, "values");
+	const struct data_tree *value = tree_get(definition, "value"),
+			       *list = tree_get(definition, "values");
 	bool all = !value || is_integer(value);
 
 	for (uint32_t i = 0; list && list->kind == TREE_LIST && i < list->n; i++)
@@ -34,7 +35,7 @@ static bool has_only_integers(const struct tree *definition)
 }
 
 /* The type that the generator `word` implies; NULL if `word` is no such generator. */
-static const char *implied_type(const char *word, const struct tree *definition)
+static const char *implied_type(const char *word, const struct data_tree *definition)
 {
 	static const char *const types[][2] = {
 		{"int_range", "big_int"},
@@ -57,33 +58,34 @@ static const char *implied_type(const char *word, const struct tree *definition)
 	return NULL;
 }
 
-static int read_column(struct schema **ret_schema, const struct schema_reading *file,
-		       const char *name, struct tree *column)
+static int read_column(struct data_schema **ret_schema, const struct schema_reading *file,
+		       const char *name, struct data_tree *column)
 {
 	unsigned line = column->line;
 	/* The key column is named "#", which cannot collide with a parameter's name. */
-	struct tree *columns = MAP(2, TREES(TEXT("#"), TEXT(name)), TREES(TEXT("big_int"), column));
-	struct tree *table = MAP(3, TREES(TEXT("name"), TEXT("primary_key"), TEXT("columns")),
-				 TREES(TEXT("#"), TEXT("#"), columns));
+	struct data_tree *columns =
+		MAP(2, TREES(TEXT("#"), TEXT(name)), TREES(TEXT("big_int"), column));
+	struct data_tree *table = MAP(3, TREES(TEXT("name"), TEXT("primary_key"), TEXT("columns")),
+				      TREES(TEXT("#"), TEXT("#"), columns));
 
 	return schema_from_tree(ret_schema, MAP(1, TREES(TEXT("tables")), TREES(LIST(table))),
 				file->path, file->e);
 }
 
-int sql_generator_read(struct schema **ret_schema, const struct schema_reading *file,
-		       const char *name, const struct tree *definition)
+int sql_generator_read(struct data_schema **ret_schema, const struct schema_reading *file,
+		       const char *name, const struct data_tree *definition)
 {
 	static const char *const known[] = {"type",   "data_type",    "generator",     "nulls",
 					    "skew",   "length",	      "precision",     "scale",
 					    "values", "element_type", "geometry_type", NULL};
-	const struct tree *word = tree_get(definition, "type");
+	const struct data_tree *word = tree_get(definition, "type");
 	const char *type =
 		word && word->kind == TREE_TEXT ? implied_type(word->text, definition) : NULL;
-	struct tree copy = *definition;
+	struct data_tree copy = *definition;
 	unsigned line = definition->line;
-	struct tree *wrapped =
+	struct data_tree *wrapped =
 		MAP(2, TREES(TEXT("type"), TEXT("generator")), TREES(TEXT(type), &copy));
-	struct schema *s;
+	struct data_schema *s;
 	int rc = type ? 0
 		      : schema_check_keys(file, definition, known, "a parameter with a data type");
 

@@ -9,7 +9,7 @@
 
 /* `definition` is a column ({type: email, nulls: 0.1}) or a generator ({type: int_range, ...}) and
  * must outlive the result. That has one table, in which SQL_GENERATOR_COLUMN makes the values. */
-int sql_generator_read(struct schema **ret_schema, const struct schema_reading *file,
-		       const char *name, const struct tree *definition);
+int sql_generator_read(struct data_schema **ret_schema, const struct schema_reading *file,
+		       const char *name, const struct data_tree *definition);
 
 #endif

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct prepared {
+struct link_prepared {
 	void *handle;
 	struct maria_bind *binds; /* as the library last received them */
 };
@@ -16,7 +16,7 @@ struct prepared {
 struct over_mysql {
 	struct sql_link base;
 	struct mysql_link link;
-	struct prepared queries[SQL_QUERIES_MAX];
+	struct link_prepared queries[SQL_QUERIES_MAX];
 };
 
 static struct over_mysql *of(void *link)
@@ -44,12 +44,12 @@ static int control(struct sql_link *l, enum sql_control what, struct err *e)
 	return sent(mysql_run(&of(l)->link, slice_str(texts[what]), e));
 }
 
-static void forget(struct prepared *p)
+static void forget(struct link_prepared *p)
 {
 	if (p->handle)
 		maria.stmt_close(p->handle);
 	free(p->binds);
-	*p = (struct prepared){0};
+	*p = (struct link_prepared){0};
 }
 
 /* drover prepares a write in spite of a syntax error, and reports that only when it runs. */
@@ -68,7 +68,7 @@ static int check_syntax(struct over_mysql *m, void *handle, const char *statemen
 static int prepare(struct sql_link *l, const struct sql_query *q, struct err *e)
 {
 	struct over_mysql *m = of(l);
-	struct prepared *p = &m->queries[q->number];
+	struct link_prepared *p = &m->queries[q->number];
 
 	forget(p);
 	p->handle = maria.stmt_init(m->link.connection);
@@ -91,7 +91,7 @@ static int prepare(struct sql_link *l, const struct sql_query *q, struct err *e)
 }
 
 /* Binding makes the library send the types again, so it is done only when something has moved. */
-static bool bind_inputs(struct prepared *p, const struct sql_query *q, struct sql_slot *slots)
+static bool bind_inputs(struct link_prepared *p, const struct sql_query *q, struct sql_slot *slots)
 {
 	static const int types[] = {[VALUE_NULL] = MARIA_NULL,
 				    [VALUE_INT] = MARIA_LONGLONG,
@@ -167,7 +167,7 @@ static int read_outputs(void *handle, const struct sql_query *q, struct sql_slot
 static int execute(struct sql_link *l, const struct sql_query *q, struct sql_slot *slots,
 		   uint64_t *ret_rows, struct err *e)
 {
-	struct prepared *p = &of(l)->queries[q->number];
+	struct link_prepared *p = &of(l)->queries[q->number];
 	bool failed = !bind_inputs(p, q, slots) || maria.stmt_execute(p->handle);
 	bool has_result = false;
 	uint64_t rows = 0;

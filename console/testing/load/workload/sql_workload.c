@@ -13,7 +13,8 @@
 /* By enum sql_dialect. */
 static const char *const dialects[] = {"mysql", "postgresql", "sqlite", "default", NULL};
 
-static int check_list(struct sql_reading *r, const struct tree *t, const char *key, uint32_t most)
+static int check_list(struct sql_reading *r, const struct data_tree *t, const char *key,
+		      uint32_t most)
 {
 	if (t->kind == TREE_LIST && t->n > 0 && t->n <= most)
 		return 0;
@@ -21,11 +22,11 @@ static int check_list(struct sql_reading *r, const struct tree *t, const char *k
 }
 
 /* Reads 5, {min: 5} or {min: 5, max: 15}. */
-static int read_range(struct sql_reading *r, const struct tree *t, const char *what, uint64_t limit,
-		      struct sql_range *range)
+static int read_range(struct sql_reading *r, const struct data_tree *t, const char *what,
+		      uint64_t limit, struct sql_range *range)
 {
 	static const char *const known[] = {"min", "max", NULL};
-	const struct tree *min = t, *max = t;
+	const struct data_tree *min = t, *max = t;
 	int rc = 0;
 
 	*range = (struct sql_range){0, limit};
@@ -43,7 +44,7 @@ static int read_range(struct sql_reading *r, const struct tree *t, const char *w
 
 /* --- statements --- */
 
-int sql_reading_add_query(struct sql_reading *r, const struct tree *at, struct buf *text,
+int sql_reading_add_query(struct sql_reading *r, const struct data_tree *at, struct buf *text,
 			  struct sql_query **ret_query)
 {
 	struct sql_workload *w = r->w;
@@ -62,10 +63,10 @@ int sql_reading_add_query(struct sql_reading *r, const struct tree *at, struct b
 	return q->text ? 0 : schema_no_memory(&r->file);
 }
 
-static int choose_dialect(struct sql_reading *r, const struct tree **t)
+static int choose_dialect(struct sql_reading *r, const struct data_tree **t)
 {
 	const char *dialect = dialects[r->w->dialect];
-	const struct tree *map = *t, *chosen = tree_get(map, dialect);
+	const struct data_tree *map = *t, *chosen = tree_get(map, dialect);
 
 	/* YAML reads "SELECT a: b" as a mapping. */
 	if (map->n && strchr(map->keys[0]->text, ' '))
@@ -80,7 +81,7 @@ static int choose_dialect(struct sql_reading *r, const struct tree **t)
 	return rc;
 }
 
-static int read_query(struct sql_reading *r, const struct tree *t)
+static int read_query(struct sql_reading *r, const struct data_tree *t)
 {
 	struct sql_query *q = NULL;
 	struct err e = {0};
@@ -112,7 +113,7 @@ static int read_query(struct sql_reading *r, const struct tree *t)
 	return rc;
 }
 
-static int read_into(struct sql_reading *r, const struct tree *t, const struct sql_action *a)
+static int read_into(struct sql_reading *r, const struct data_tree *t, const struct sql_action *a)
 {
 	uint32_t n = t->kind == TREE_TEXT ? 1 : t->n, first = r->w->variables_n, variable;
 	int rc = t->kind == TREE_TEXT ? 0 : check_list(r, t, "into", SQL_TEMPLATE_NAMES_MAX);
@@ -127,7 +128,7 @@ static int read_into(struct sql_reading *r, const struct tree *t, const struct s
 	return rc;
 }
 
-static int read_if_empty(struct sql_reading *r, const struct tree *t, struct sql_action *a)
+static int read_if_empty(struct sql_reading *r, const struct data_tree *t, struct sql_action *a)
 {
 	const char *word = t->kind == TREE_TEXT ? t->text : "";
 
@@ -138,11 +139,12 @@ static int read_if_empty(struct sql_reading *r, const struct tree *t, struct sql
 }
 
 /* Reads 'sql' or 'one_of' and what belongs to it, except for 'into'. */
-static int read_statement(struct sql_reading *r, const struct tree *node, struct sql_action *a)
+static int read_statement(struct sql_reading *r, const struct data_tree *node, struct sql_action *a)
 {
-	const struct tree *one_of = tree_get(node, "one_of"), *expect = tree_get(node, "expect");
-	const struct tree *if_empty = tree_get(node, "if_empty"), *sql = tree_get(node, "sql");
-	const struct tree *writes = tree_get(node, "writes");
+	const struct data_tree *one_of = tree_get(node, "one_of"),
+			       *expect = tree_get(node, "expect");
+	const struct data_tree *if_empty = tree_get(node, "if_empty"), *sql = tree_get(node, "sql");
+	const struct data_tree *writes = tree_get(node, "writes");
 	int rc = one_of ? check_list(r, one_of, "one_of", SQL_QUERIES_MAX) : 0;
 	bool declared = false;
 
@@ -169,13 +171,13 @@ static int read_statement(struct sql_reading *r, const struct tree *node, struct
 
 /* --- steps --- */
 
-static int read_step(struct sql_reading *r, const struct tree *node, struct sql_action *a);
+static int read_step(struct sql_reading *r, const struct data_tree *node, struct sql_action *a);
 
-static int read_steps(struct sql_reading *r, const struct tree *node, const char *key,
+static int read_steps(struct sql_reading *r, const struct data_tree *node, const char *key,
 		      struct sql_action *a)
 {
 	static const char *const of_statements[] = {"expect", "into", "if_empty", "writes", NULL};
-	const struct tree *list = tree_get(node, key), *misplaced;
+	const struct data_tree *list = tree_get(node, key), *misplaced;
 	int rc = check_list(r, list, key, SQL_QUERIES_MAX);
 
 	for (const char *const *k = of_statements; *k && !rc; k++) {
@@ -195,9 +197,9 @@ static int read_steps(struct sql_reading *r, const struct tree *node, const char
 	return rc;
 }
 
-static int read_repeat(struct sql_reading *r, const struct tree *node, struct sql_action *a)
+static int read_repeat(struct sql_reading *r, const struct data_tree *node, struct sql_action *a)
 {
-	const struct tree *repeat = tree_get(node, "repeat"), *index = tree_get(node, "index");
+	const struct data_tree *repeat = tree_get(node, "repeat"), *index = tree_get(node, "index");
 	int rc;
 
 	if (!repeat)
@@ -220,11 +222,11 @@ static int read_repeat(struct sql_reading *r, const struct tree *node, struct sq
 
 /* Reads an operation or a step. `list` is the key of its steps. Only the names in its 'into' stay
  * visible afterwards. */
-static int read_action(struct sql_reading *r, const struct tree *node, const char *list,
+static int read_action(struct sql_reading *r, const struct data_tree *node, const char *list,
 		       struct sql_action *a)
 {
-	const struct tree *parameters = tree_get(node, "parameters"),
-			  *into = tree_get(node, "into");
+	const struct data_tree *parameters = tree_get(node, "parameters"),
+			       *into = tree_get(node, "into");
 	int bodies = !!tree_get(node, "sql") + !!tree_get(node, "one_of") + !!tree_get(node, list);
 	uint32_t visible_n = r->visible_n;
 
@@ -245,7 +247,7 @@ static int read_action(struct sql_reading *r, const struct tree *node, const cha
 	return !rc && into ? read_into(r, into, a) : rc;
 }
 
-static int read_step(struct sql_reading *r, const struct tree *node, struct sql_action *a)
+static int read_step(struct sql_reading *r, const struct data_tree *node, struct sql_action *a)
 {
 	static const char *const known[] = {"sql",	"one_of", "steps", "parameters",
 					    "repeat",	"index",  "into",  "expect",
@@ -261,7 +263,7 @@ static int read_step(struct sql_reading *r, const struct tree *node, struct sql_
 
 /* --- operations --- */
 
-static int read_name(struct sql_reading *r, const struct tree *t, struct sql_operation *o)
+static int read_name(struct sql_reading *r, const struct data_tree *t, struct sql_operation *o)
 {
 	int rc = schema_text(&r->file, t, "the name of an operation", &o->name);
 
@@ -284,13 +286,14 @@ static int read_name(struct sql_reading *r, const struct tree *t, struct sql_ope
 	return 0;
 }
 
-static int read_operation(struct sql_reading *r, const struct tree *node, struct sql_operation *o)
+static int read_operation(struct sql_reading *r, const struct data_tree *node,
+			  struct sql_operation *o)
 {
 	static const char *const known[] = {"name",   "weight",	     "sql",
 					    "one_of", "transaction", "parameters",
 					    "expect", "writes",	     NULL};
-	const struct tree *name = tree_get(node, "name"), *weight = tree_get(node, "weight");
-	const struct tree *transaction = tree_get(node, "transaction");
+	const struct data_tree *name = tree_get(node, "name"), *weight = tree_get(node, "weight");
+	const struct data_tree *transaction = tree_get(node, "transaction");
 	int rc = node->kind == TREE_MAP ? schema_check_keys(&r->file, node, known, "an operation")
 					: 0;
 
@@ -317,7 +320,7 @@ static int read_operation(struct sql_reading *r, const struct tree *node, struct
 	return rc;
 }
 
-static int read_isolation(struct sql_reading *r, const struct tree *t)
+static int read_isolation(struct sql_reading *r, const struct data_tree *t)
 {
 	static const char *const levels[] = {"READ UNCOMMITTED", "READ COMMITTED",
 					     "REPEATABLE READ", "SERIALIZABLE", NULL};
@@ -340,11 +343,11 @@ static int read_isolation(struct sql_reading *r, const struct tree *t)
 		"serializable");
 }
 
-static int read_top(struct sql_reading *r, const struct tree *top)
+static int read_top(struct sql_reading *r, const struct data_tree *top)
 {
 	static const char *const known[] = {"isolation", "operations", NULL};
-	const struct tree *list = tree_get(top, "operations"),
-			  *isolation = tree_get(top, "isolation");
+	const struct data_tree *list = tree_get(top, "operations"),
+			       *isolation = tree_get(top, "isolation");
 	struct sql_workload *w = r->w;
 
 	if (!top)
@@ -393,12 +396,13 @@ static int choose_source(struct sql_workload *w, const struct source_kind *targe
 	return 0;
 }
 
-int sql_workload_read(struct sql_workload **ret_workload, const char *path, const struct schema *s,
-		      const struct source_kind *target, const char *address, struct err *e)
+int sql_workload_read(struct sql_workload **ret_workload, const char *path,
+		      const struct data_schema *s, const struct source_kind *target,
+		      const char *address, struct err *e)
 {
 	struct sql_workload *w = calloc(1, sizeof *w);
 	struct sql_reading *r = calloc(1, sizeof *r);
-	struct tree *top = NULL;
+	struct data_tree *top = NULL;
 	int rc;
 
 	if (!w || !r || !(w->path = pool_copy(&w->pool, path, strlen(path)))) {

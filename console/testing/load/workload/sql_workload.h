@@ -23,8 +23,9 @@ struct sql_workload;
  * protocol and with it the SQL dialect. The schema must outlive the workload; it has no tables if
  * the workload runs on existing data. ERR_INVALID, ERR_NOT_FOUND: the text is "PATH:LINE: what is
  * wrong", or says that the target has no SQL. */
-int sql_workload_read(struct sql_workload **ret_workload, const char *path, const struct schema *s,
-		      const struct source_kind *target, const char *address, struct err *e);
+int sql_workload_read(struct sql_workload **ret_workload, const char *path,
+		      const struct data_schema *s, const struct source_kind *target,
+		      const char *address, struct err *e);
 void sql_workload_free(struct sql_workload *w);
 
 uint32_t sql_workload_operations(const struct sql_workload *w);

@@ -11,7 +11,7 @@
 
 /* --- names --- */
 
-static int add_variable(struct sql_reading *r, const struct tree *at, const char *name,
+static int add_variable(struct sql_reading *r, const struct data_tree *at, const char *name,
 			struct sql_variable **ret_variable)
 {
 	if (r->w->variables_n == SQL_VARIABLES_MAX)
@@ -37,7 +37,7 @@ static struct sql_variable *find_visible(struct sql_reading *r, struct slice nam
 	return NULL;
 }
 
-static int add_named(struct sql_reading *r, const struct tree *name,
+static int add_named(struct sql_reading *r, const struct data_tree *name,
 		     struct sql_variable **ret_variable)
 {
 	if (name->kind != TREE_TEXT || !sql_template_is_name(name->text) ||
@@ -54,7 +54,7 @@ static int add_named(struct sql_reading *r, const struct tree *name,
 	return add_variable(r, name, name->text, ret_variable);
 }
 
-int sql_reading_declare(struct sql_reading *r, const struct tree *name, uint32_t *ret_variable)
+int sql_reading_declare(struct sql_reading *r, const struct data_tree *name, uint32_t *ret_variable)
 {
 	struct sql_variable *v;
 	int rc = add_named(r, name, &v);
@@ -65,7 +65,7 @@ int sql_reading_declare(struct sql_reading *r, const struct tree *name, uint32_t
 }
 
 /* "there is no WHAT 'NAME'", with the most similar of `names`, or else with `advice`. */
-static int refuse_name(struct sql_reading *r, const struct tree *at, const char *what,
+static int refuse_name(struct sql_reading *r, const struct data_tree *at, const char *what,
 		       struct slice name, const char *const *names, const char *advice)
 {
 	const char *text = pool_copy(&r->w->pool, name.p, name.n < 64 ? name.n : 64);
@@ -77,10 +77,10 @@ static int refuse_name(struct sql_reading *r, const struct tree *at, const char 
 			     near ? "perhaps " : advice, near ? near : "");
 }
 
-static int find_table(struct sql_reading *r, const struct tree *at, struct slice name,
+static int find_table(struct sql_reading *r, const struct data_tree *at, struct slice name,
 		      uint32_t *ret_table)
 {
-	const struct schema *s = r->w->schema;
+	const struct data_schema *s = r->w->schema;
 	const char *names[NEAREST_MAX + 1] = {0};
 
 	for (uint32_t i = 0; i < s->tables_n && i < NEAREST_MAX; i++) {
@@ -97,7 +97,7 @@ static int find_table(struct sql_reading *r, const struct tree *at, struct slice
 				     "new_key for keys");
 }
 
-static int find_column(struct sql_reading *r, const struct tree *at, uint32_t table,
+static int find_column(struct sql_reading *r, const struct data_tree *at, uint32_t table,
 		       struct slice name, uint32_t *ret_column)
 {
 	const struct data_table *t = &r->w->schema->tables[table];
@@ -140,7 +140,7 @@ static bool is_in_combination(const struct data_table *t, uint32_t column)
 }
 
 /* Rows beyond those of the schema need values that no other row has. */
-static int check_extensible(struct sql_reading *r, const struct tree *at,
+static int check_extensible(struct sql_reading *r, const struct data_tree *at,
 			    const struct data_table *t, uint32_t column)
 {
 	const struct data_column *c = &t->columns[column];
@@ -170,8 +170,8 @@ static int check_extensible(struct sql_reading *r, const struct tree *at,
 	return 0;
 }
 
-static int resolve_field(struct sql_reading *r, const struct tree *at, struct sql_variable *row,
-			 uint32_t column, uint32_t *ret_variable)
+static int resolve_field(struct sql_reading *r, const struct data_tree *at,
+			 struct sql_variable *row, uint32_t column, uint32_t *ret_variable)
 {
 	const struct data_table *t = &r->w->schema->tables[row->table];
 	struct sql_variable *field = NULL;
@@ -197,7 +197,7 @@ static int resolve_field(struct sql_reading *r, const struct tree *at, struct sq
 	return 0;
 }
 
-int sql_reading_resolve(struct sql_reading *r, const struct tree *at, struct slice name,
+int sql_reading_resolve(struct sql_reading *r, const struct data_tree *at, struct slice name,
 			uint32_t *ret_variable)
 {
 	const uint8_t *dot = memchr(name.p, '.', name.n);
@@ -232,7 +232,7 @@ int sql_reading_resolve(struct sql_reading *r, const struct tree *at, struct sli
 
 /* --- new keys --- */
 
-static int add_maximum(struct sql_reading *r, const struct tree *at, struct sql_counter *k)
+static int add_maximum(struct sql_reading *r, const struct data_tree *at, struct sql_counter *k)
 {
 	struct sql_variable *result = NULL;
 	struct sql_query *q;
@@ -256,7 +256,7 @@ static int add_maximum(struct sql_reading *r, const struct tree *at, struct sql_
 }
 
 /* All parameters that make new keys for a column share its counter. */
-static int find_counter(struct sql_reading *r, const struct tree *at, const char *table,
+static int find_counter(struct sql_reading *r, const struct data_tree *at, const char *table,
 			const char *column, struct sql_variable *v)
 {
 	struct sql_workload *w = r->w;
@@ -289,7 +289,7 @@ static int find_counter(struct sql_reading *r, const struct tree *at, const char
 
 /* --- the kinds of parameters; `t` is the value of the key that names the kind --- */
 
-static int read_table(struct sql_reading *r, const struct tree *t, struct sql_variable *v)
+static int read_table(struct sql_reading *r, const struct data_tree *t, struct sql_variable *v)
 {
 	const char *name;
 	int rc = schema_text(&r->file, t, "the name of a table", &name);
@@ -297,13 +297,13 @@ static int read_table(struct sql_reading *r, const struct tree *t, struct sql_va
 	return rc ? rc : find_table(r, t, slice_str(name), &v->table);
 }
 
-static int read_row(struct sql_reading *r, const struct tree *map, const struct tree *t,
+static int read_row(struct sql_reading *r, const struct data_tree *map, const struct data_tree *t,
 		    struct sql_variable *v)
 {
 	static const char *const words[DISTRIBUTIONS] = {"uniform", "zipf", "latest",
 							 "scrambled_zipf"};
-	const struct tree *distribution = tree_get(map, "distribution"),
-			  *skew = tree_get(map, "skew");
+	const struct data_tree *distribution = tree_get(map, "distribution"),
+			       *skew = tree_get(map, "skew");
 	unsigned i = skew ? DISTRIBUTION_ZIPF : DISTRIBUTION_UNIFORM;
 	int rc = read_table(r, t, v);
 
@@ -326,8 +326,8 @@ static int read_row(struct sql_reading *r, const struct tree *map, const struct 
 	return skew ? schema_real(&r->file, skew, "'skew'", ZIPF_SKEW_MAX, &v->skew) : 0;
 }
 
-static int read_new_row(struct sql_reading *r, const struct tree *map, const struct tree *t,
-			struct sql_variable *v)
+static int read_new_row(struct sql_reading *r, const struct data_tree *map,
+			const struct data_tree *t, struct sql_variable *v)
 {
 	int rc = read_table(r, t, v);
 
@@ -343,7 +343,7 @@ static int read_new_row(struct sql_reading *r, const struct tree *map, const str
 	return find_counter(r, t, table->name, table->columns[table->key].name, v);
 }
 
-static int split(struct sql_reading *r, const struct tree *t, const char **ret_table,
+static int split(struct sql_reading *r, const struct data_tree *t, const char **ret_table,
 		 const char **ret_column)
 {
 	const char *dot = t->kind == TREE_TEXT ? strrchr(t->text, '.') : NULL;
@@ -356,7 +356,7 @@ static int split(struct sql_reading *r, const struct tree *t, const char **ret_t
 	return *ret_table ? 0 : schema_no_memory(&r->file);
 }
 
-static int read_like(struct sql_reading *r, const struct tree *map, const struct tree *t,
+static int read_like(struct sql_reading *r, const struct data_tree *map, const struct data_tree *t,
 		     struct sql_variable *v)
 {
 	const char *table = NULL, *column = NULL;
@@ -368,8 +368,8 @@ static int read_like(struct sql_reading *r, const struct tree *map, const struct
 	return rc ? rc : find_column(r, t, v->table, slice_str(column), &v->column);
 }
 
-static int read_new_key(struct sql_reading *r, const struct tree *map, const struct tree *t,
-			struct sql_variable *v)
+static int read_new_key(struct sql_reading *r, const struct data_tree *map,
+			const struct data_tree *t, struct sql_variable *v)
 {
 	const char *table = NULL, *column = NULL;
 	int rc = split(r, t, &table, &column);
@@ -383,7 +383,7 @@ static int read_new_key(struct sql_reading *r, const struct tree *map, const str
 	return rc;
 }
 
-static int read_sum(struct sql_reading *r, const struct tree *map, const struct tree *t,
+static int read_sum(struct sql_reading *r, const struct data_tree *map, const struct data_tree *t,
 		    struct sql_variable *v)
 {
 	bool valid = t->kind == TREE_LIST && t->n > 0 && t->n <= SQL_TERMS_MAX;
@@ -391,7 +391,7 @@ static int read_sum(struct sql_reading *r, const struct tree *map, const struct 
 	int64_t number;
 
 	for (uint32_t i = 0; valid && i < t->n && !rc; i++) {
-		const struct tree *term = t->items[i];
+		const struct data_tree *term = t->items[i];
 		if (term->kind != TREE_TEXT)
 			valid = false;
 		else if (number_read(slice_str(term->text), 0, &number, &cut))
@@ -410,7 +410,7 @@ static int read_sum(struct sql_reading *r, const struct tree *map, const struct 
 static const struct {
 	enum sql_variable_kind kind;
 	const char *keys[4]; /* the first names the kind */
-	int (*read)(struct sql_reading *r, const struct tree *map, const struct tree *t,
+	int (*read)(struct sql_reading *r, const struct data_tree *map, const struct data_tree *t,
 		    struct sql_variable *v);
 } kinds[] = {
 	{VARIABLE_ROW, {"row", "distribution", "skew"}, read_row},
@@ -420,13 +420,13 @@ static const struct {
 	{VARIABLE_SUM, {"sum"}, read_sum},
 };
 
-static int read_parameter(struct sql_reading *r, const struct tree *t, struct sql_variable *v)
+static int read_parameter(struct sql_reading *r, const struct data_tree *t, struct sql_variable *v)
 {
 	static const char *const known[] = {"row", "new_row", "like", "new_key",
 					    "sum", "type",    NULL};
 
 	for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-		const struct tree *value = tree_get(t, kinds[i].keys[0]);
+		const struct data_tree *value = tree_get(t, kinds[i].keys[0]);
 		if (!value)
 			continue;
 		v->kind = kinds[i].kind;
@@ -445,7 +445,7 @@ static int read_parameter(struct sql_reading *r, const struct tree *t, struct sq
 		"min: 1, max: 9}");
 }
 
-int sql_reading_parameters(struct sql_reading *r, const struct tree *map, struct sql_action *a)
+int sql_reading_parameters(struct sql_reading *r, const struct data_tree *map, struct sql_action *a)
 {
 	if (map->kind != TREE_MAP)
 		return schema_refuse(&r->file, map,

@@ -50,9 +50,9 @@ struct sql_variable {
 	uint32_t next_field;	/* a list that starts at the row; SQL_NONE ends it */
 	enum sql_distribution distribution;
 	double skew;
-	uint32_t counter;   /* of NEW_ROW and NEW_KEY */
-	struct schema *own; /* of GENERATED: see sql_generator.h */
-	int64_t constant;   /* of SUM, which adds it to the terms */
+	uint32_t counter;	 /* of NEW_ROW and NEW_KEY */
+	struct data_schema *own; /* of GENERATED: see sql_generator.h */
+	int64_t constant;	 /* of SUM, which adds it to the terms */
 	uint32_t terms[SQL_TERMS_MAX], terms_n;
 };
 
@@ -99,7 +99,7 @@ struct sql_operation {
 struct sql_workload {
 	struct pool pool;
 	const char *path;
-	const struct schema *schema;
+	const struct data_schema *schema;
 	const struct source_kind *source;
 	bool over_http; /* which has no interactive transactions */
 	enum sql_dialect dialect;
@@ -125,14 +125,16 @@ struct sql_reading {
 };
 
 /* Reads the mapping 'parameters' of an action, and makes its names visible. */
-int sql_reading_parameters(struct sql_reading *r, const struct tree *map, struct sql_action *a);
+int sql_reading_parameters(struct sql_reading *r, const struct data_tree *map,
+			   struct sql_action *a);
 /* Adds a visible VARIABLE_RESULT. Those that are added in a row have consecutive indexes. */
-int sql_reading_declare(struct sql_reading *r, const struct tree *name, uint32_t *ret_variable);
+int sql_reading_declare(struct sql_reading *r, const struct data_tree *name,
+			uint32_t *ret_variable);
 /* Finds the variable that has the value of "name" or "name.column". */
-int sql_reading_resolve(struct sql_reading *r, const struct tree *at, struct slice name,
+int sql_reading_resolve(struct sql_reading *r, const struct data_tree *at, struct slice name,
 			uint32_t *ret_variable);
 /* Adds a query without inputs and outputs. */
-int sql_reading_add_query(struct sql_reading *r, const struct tree *at, struct buf *text,
+int sql_reading_add_query(struct sql_reading *r, const struct data_tree *at, struct buf *text,
 			  struct sql_query **ret_query);
 
 /* --- running --- */

@@ -11,7 +11,7 @@ static void begin(struct ui *ui, void *state, const void *about)
 
 	(void)ui;
 	(void)about;
-	((struct listing *)state)->source =
+	((struct listing_view *)state)->source =
 		(struct listing_source){.argv = argv,
 					.fields = data_fields,
 					.key = "objects",
@@ -23,13 +23,13 @@ static void begin(struct ui *ui, void *state, const void *about)
 static bool is_on_table(const struct ui *ui, const void *state)
 {
 	(void)ui;
-	return json_field_text(grid_cursor(&((const struct listing *)state)->grid),
+	return json_field_text(grid_cursor(&((const struct listing_view *)state)->grid),
 			       "table_name")[0];
 }
 
 static void browse(struct ui *ui, void *state)
 {
-	const json_t *row = grid_cursor(&((struct listing *)state)->grid);
+	const json_t *row = grid_cursor(&((struct listing_view *)state)->grid);
 	struct buf sql;
 
 	buf_init(&sql, EDIT_BYTES_MAX);
@@ -54,7 +54,7 @@ static const struct key keys[] = {
 const struct view view_data = {
 	.name = "data",
 	.title = "Data",
-	.state_bytes = sizeof(struct listing),
+	.state_bytes = sizeof(struct listing_view),
 	.begin = begin,
 	.draw = listing_draw,
 	LISTING_FUNCTIONS,

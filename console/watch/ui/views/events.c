@@ -45,19 +45,19 @@ struct events {
 	int filters_x[FILTERS + 1]; /* from the last drawing */
 };
 
-static bool is_wanted(const struct ui *ui, const struct events *v, const struct event *e)
+static bool is_wanted(const struct ui *ui, const struct events *v, const struct model_event *e)
 {
 	return (filters[v->filter].kinds & KIND(e->kind)) && (!v->node || v->node == e->node) &&
 	       list_keys_match(ui_filter(ui, v), e->text);
 }
 
 /* Returns the event in a row; NULL: there is none. */
-static const struct event *event_in(const struct ui *ui, const struct events *v, size_t row)
+static const struct model_event *event_in(const struct ui *ui, const struct events *v, size_t row)
 {
 	size_t n = model_events(ui->model);
 
 	for (size_t i = 0; i < n; i++) {
-		const struct event *e = model_event(ui->model, i);
+		const struct model_event *e = model_event(ui->model, i);
 		if (is_wanted(ui, v, e) && row-- == 0)
 			return e;
 	}
@@ -90,7 +90,8 @@ static void draw_filters(struct ui *ui, struct events *v, struct pane p)
 }
 
 /* Writes the time since the previous event, "+0.412 s"; nothing if it is long. */
-static void since(const struct event *before, const struct event *e, char *ret_text, size_t size)
+static void since(const struct model_event *before, const struct model_event *e, char *ret_text,
+		  size_t size)
 {
 	uint64_t us = before && e->at_us > before->at_us ? e->at_us - before->at_us : 0;
 
@@ -102,7 +103,7 @@ static void since(const struct event *before, const struct event *e, char *ret_t
 }
 
 /* Beside the node's name, "n1 is up" becomes "is up". */
-static const char *without_name(const struct model *m, const struct event *e)
+static const char *without_name(const struct model *m, const struct model_event *e)
 {
 	const char *name = model_node_name(m, e->node);
 	size_t n = strlen(name);
@@ -112,8 +113,8 @@ static const char *without_name(const struct model *m, const struct event *e)
 	return e->text + n + strspn(e->text + n, ": ");
 }
 
-static void draw_event(const struct ui *ui, struct pane p, int y, const struct event *before,
-		       const struct event *e)
+static void draw_event(const struct ui *ui, struct pane p, int y, const struct model_event *before,
+		       const struct model_event *e)
 {
 	bool later = e->at_us > ui->at_us;
 	bool fresh = !later && ui->at_us - e->at_us < FRESH_US;
@@ -145,11 +146,11 @@ static void draw_event(const struct ui *ui, struct pane p, int y, const struct e
 
 static void draw_list(struct ui *ui, const struct events *v, struct pane p)
 {
-	const struct event *before = NULL;
+	const struct model_event *before = NULL;
 	size_t n = model_events(ui->model), row = 0;
 
 	for (size_t i = 0; i < n && row < v->list.top + v->list.room; i++) {
-		const struct event *e = model_event(ui->model, i);
+		const struct model_event *e = model_event(ui->model, i);
 		if (!is_wanted(ui, v, e))
 			continue;
 		if (row >= v->list.top) {
@@ -265,7 +266,7 @@ static bool back(struct ui *ui, void *state)
 static void go_there(struct ui *ui, void *state)
 {
 	struct events *v = state;
-	const struct event *e = event_in(ui, v, v->list.cursor);
+	const struct model_event *e = event_in(ui, v, v->list.cursor);
 
 	if (!e)
 		return;
@@ -281,7 +282,7 @@ static void go_there(struct ui *ui, void *state)
 static void show_text(struct ui *ui, void *state)
 {
 	const struct events *v = state;
-	const struct event *e = event_in(ui, v, v->list.cursor);
+	const struct model_event *e = event_in(ui, v, v->list.cursor);
 
 	if (e)
 		ui_open(ui, &view_page,
@@ -321,7 +322,7 @@ static json_t *rows_of(struct ui *ui, void *state, size_t *ret_cursor)
 	char time[CLOCK_TEXT_BYTES];
 
 	for (size_t i = 0; i < model_events(ui->model); i++) {
-		const struct event *e = model_event(ui->model, i);
+		const struct model_event *e = model_event(ui->model, i);
 		clock_format(e->at_us, time);
 		if (is_wanted(ui, v, e))
 			json_array_append_new(rows, json_pack("{s:s,s:s,s:o}", "time", time, "kind",

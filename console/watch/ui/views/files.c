@@ -17,7 +17,7 @@ struct volume_row {
 	uint64_t chunks, missing, lost, healing;
 };
 
-struct files {
+struct files_view {
 	struct list list;
 	struct volume_row volumes[VOLUMES_MAX];
 	size_t n;
@@ -30,7 +30,7 @@ static const json_t *files_of(const struct ui *ui, size_t node)
 	return s && s->told ? s->files : NULL;
 }
 
-static struct volume_row *row_of(struct files *f, const char *name)
+static struct volume_row *row_of(struct files_view *f, const char *name)
 {
 	size_t i = 0;
 
@@ -52,7 +52,7 @@ static void keep_most(uint64_t *number, const json_t *object, const char *key)
 
 /* Takes the maximum of each count over all nodes; the leader of a file system's group knows
  * most. */
-static void collect(const struct ui *ui, struct files *f)
+static void collect(const struct ui *ui, struct files_view *f)
 {
 	f->n = 0;
 	for (size_t i = 0; i < model_nodes(ui->model); i++) {
@@ -133,7 +133,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 	static const char *const of_node[] = {"FREE",	"DISK",	 "RESERVE", "FILES",
 					      "CHUNKS", "TRASH", "DAMAGED"};
 	static const char *const of_volume[] = {"CHUNKS", "MISSING", "LOST", "HEALING"};
-	struct files *f = state;
+	struct files_view *f = state;
 	int nodes = (int)model_nodes(ui->model);
 
 	if (ui_knows_nobody(ui, p))
@@ -161,7 +161,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 
 static bool press(struct ui *ui, void *state, unsigned key)
 {
-	struct files *f = state;
+	struct files_view *f = state;
 
 	(void)ui;
 	return list_scroll(&f->list, key, false);
@@ -178,7 +178,7 @@ static bool there(const struct ui *ui)
 
 static json_t *rows_of(struct ui *ui, void *state, size_t *ret_cursor)
 {
-	struct files *f = state;
+	struct files_view *f = state;
 	json_t *rows = json_array();
 
 	(void)ret_cursor;
@@ -197,7 +197,7 @@ static const struct key list_keys[] = {LIST_KEYS(NULL), {0}};
 const struct view view_files = {
 	.name = "files",
 	.title = "Files",
-	.state_bytes = sizeof(struct files),
+	.state_bytes = sizeof(struct files_view),
 	.draw = draw,
 	.press = press,
 	.there = there,

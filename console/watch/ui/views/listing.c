@@ -13,9 +13,9 @@
 #define TERMS_MAX 32
 #define HIDDEN_US 3000000u /* a list that was not drawn for so long is reloaded at once */
 
-static void take_output(void *ctx, const struct job *job)
+static void take_output(void *ctx, const struct ui_job *job)
 {
-	struct listing *l = ctx;
+	struct listing_view *l = ctx;
 	json_t *document =
 		json_loadb((const char *)job->out.data, job->out.len, JSON_ALLOW_NUL, NULL);
 	json_t *rows = l->source.key ? json_object_get(document, l->source.key) : document;
@@ -43,7 +43,7 @@ static void take_output(void *ctx, const struct job *job)
 
 void listing_reload(struct ui *ui, void *state)
 {
-	struct listing *l = state;
+	struct listing_view *l = state;
 	struct err e;
 
 	if (!l->job && ui->jobs && !ui->replay &&
@@ -53,7 +53,7 @@ void listing_reload(struct ui *ui, void *state)
 
 void listing_end(struct ui *ui, void *state)
 {
-	struct listing *l = state;
+	struct listing_view *l = state;
 
 	if (l->job)
 		jobs_cancel(ui->jobs, l->job);
@@ -73,7 +73,7 @@ static int draw_text(struct pane p, int y, enum style style, const char *text)
 
 void listing_draw(struct ui *ui, void *state, struct pane p)
 {
-	struct listing *l = state;
+	struct listing_view *l = state;
 	char time[CLOCK_TEXT_BYTES];
 	int y = 0;
 
@@ -105,12 +105,12 @@ void listing_draw(struct ui *ui, void *state, struct pane p)
 bool listing_press(struct ui *ui, void *state, unsigned key)
 {
 	(void)ui;
-	return grid_press(&((struct listing *)state)->grid, key);
+	return grid_press(&((struct listing_view *)state)->grid, key);
 }
 
 void listing_click(struct ui *ui, void *state, int y, int x, bool twice)
 {
-	struct listing *l = state;
+	struct listing_view *l = state;
 	size_t row;
 
 	(void)x;
@@ -124,7 +124,7 @@ void listing_click(struct ui *ui, void *state, int y, int x, bool twice)
 
 json_t *listing_rows(struct ui *ui, void *state, size_t *ret_cursor)
 {
-	const struct listing *l = state;
+	const struct listing_view *l = state;
 
 	(void)ui;
 	*ret_cursor = l->grid.list.cursor;
@@ -134,19 +134,19 @@ json_t *listing_rows(struct ui *ui, void *state, size_t *ret_cursor)
 bool listing_has_row(const struct ui *ui, const void *state)
 {
 	(void)ui;
-	return grid_cursor(&((const struct listing *)state)->grid) != NULL;
+	return grid_cursor(&((const struct listing_view *)state)->grid) != NULL;
 }
 
 void listing_show_row(struct ui *ui, void *state)
 {
-	char *text = grid_row(&((struct listing *)state)->grid);
+	char *text = grid_row(&((struct listing_view *)state)->grid);
 
 	ui_open(ui, &view_page, &(struct page){.title = "Row", .text = text});
 	free(text);
 }
 
 struct open_listing {
-	struct listing listing; /* must be first */
+	struct listing_view listing; /* must be first */
 	char title[200];
 };
 

@@ -4,7 +4,8 @@
  * and the command's errors stand above the rows. After a slow command the pause is longer, so that
  * watching does not burden the cluster.
  *
- * A struct listing is the state, or the start of the state, of views that use the functions below.
+ * A struct listing_view is the state, or the start of the state, of views that use the functions
+ * below.
  */
 #ifndef DROVER_CONSOLE_WATCH_UI_VIEWS_LISTING_H
 #define DROVER_CONSOLE_WATCH_UI_VIEWS_LISTING_H
@@ -23,7 +24,7 @@ struct listing_source {
 	bool from_end;	       /* the cursor starts at the last row */
 };
 
-struct listing {
+struct listing_view {
 	struct listing_source source;
 	struct grid grid;
 	uint32_t job;

@@ -14,7 +14,7 @@
 #define GRAPH_H_MIN 5
 #define GRAPH_H_MAX 12
 
-struct load {
+struct load_view {
 	struct list list;
 	double values[3][TIMELINE_PIECES_MAX];
 };
@@ -47,7 +47,7 @@ static void take(const struct ui *ui, enum load_metric metric, const struct time
 	model_load_series(ui->model, metric, last_us, t->at_us + 1, 1, values + t->n - 1);
 }
 
-static void draw_graph(struct ui *ui, struct load *l, struct pane p, bool latency)
+static void draw_graph(struct ui *ui, struct load_view *l, struct pane p, bool latency)
 {
 	enum graph_ink ink = pane_utf8() ? GRAPH_BRAILLE : GRAPH_ASCII;
 	struct timeline t = plot_timeline(p, ink, ui->at_us, ui->span_us);
@@ -105,7 +105,7 @@ static bool passes(const char *filter, const struct load_worker *w)
 	return list_keys_match(filter, w->name) || list_keys_match(filter, w->state);
 }
 
-static void draw_workers(struct load *l, struct pane p, const struct load_sample *s,
+static void draw_workers(struct load_view *l, struct pane p, const struct load_sample *s,
 			 const char *filter)
 {
 	static const char *const titles[] = {"ROWS", "A SECOND", "P50", "P99", "ERRORS"};
@@ -126,7 +126,7 @@ static void draw_workers(struct load *l, struct pane p, const struct load_sample
 
 static void draw(struct ui *ui, void *state, struct pane p)
 {
-	struct load *l = state;
+	struct load_view *l = state;
 	const struct load_sample *s = model_load(ui->model, ui->at_us);
 
 	if (!model_has_load(ui->model)) {
@@ -151,7 +151,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 
 static bool press(struct ui *ui, void *state, unsigned key)
 {
-	struct load *l = state;
+	struct load_view *l = state;
 
 	(void)ui;
 	return list_scroll(&l->list, key, false);
@@ -187,7 +187,7 @@ static const struct key keys[] = {LIST_KEYS(NULL), {0}};
 const struct view view_load = {
 	.name = "load",
 	.title = "Load",
-	.state_bytes = sizeof(struct load),
+	.state_bytes = sizeof(struct load_view),
 	.draw = draw,
 	.press = press,
 	.there = there,

@@ -19,7 +19,7 @@ struct nodes {
 	int lines;			   /* total number of lines of the details */
 };
 
-static void draw_failover(const struct ui *ui, const struct event *e, struct pane p, int y)
+static void draw_failover(const struct ui *ui, const struct model_event *e, struct pane p, int y)
 {
 	char age[32];
 
@@ -31,7 +31,7 @@ static void draw_table(struct ui *ui, struct nodes *v, struct pane p,
 		       const struct node_order *order)
 {
 	int below = p.h - 1 - (int)v->table.n - 1;
-	const struct event *failover = model_last_failover(ui->model, ui->at_us);
+	const struct model_event *failover = model_last_failover(ui->model, ui->at_us);
 	int rows = p.h - (failover ? 2 : 1);
 
 	if (below >= DETAILS_MIN)

@@ -162,14 +162,14 @@ void plan_command(const struct partition_plan *p, const struct model *m, char *r
 
 /* --- the effect --- */
 
-struct telling {
+struct plan_description {
 	const struct model *m;
 	const struct members *all;
 	struct plan_line *lines;
 	size_t n;
 };
 
-static struct text next_line(struct telling *t, int kind)
+static struct text next_line(struct plan_description *t, int kind)
 {
 	struct plan_line *line = &t->lines[t->n++];
 
@@ -177,7 +177,8 @@ static struct text next_line(struct telling *t, int kind)
 	return text_in(line->text, sizeof line->text);
 }
 
-static void put_names(struct text *t, const struct telling *of, uint64_t nodes, const char *between)
+static void put_names(struct text *t, const struct plan_description *of, uint64_t nodes,
+		      const char *between)
 {
 	bool first = true;
 
@@ -190,7 +191,8 @@ static void put_names(struct text *t, const struct telling *of, uint64_t nodes, 
 	}
 }
 
-static void tell_sides(struct telling *t, const struct partition_plan *p, uint64_t can_lead)
+static void tell_sides(struct plan_description *t, const struct partition_plan *p,
+		       uint64_t can_lead)
 {
 	int voters = __builtin_popcountll(t->all->voters);
 
@@ -208,7 +210,7 @@ static void tell_sides(struct telling *t, const struct partition_plan *p, uint64
 	}
 }
 
-static void tell_nodes(struct telling *t, uint64_t can_lead)
+static void tell_nodes(struct plan_description *t, uint64_t can_lead)
 {
 	uint64_t cannot = t->all->voters & ~can_lead;
 
@@ -225,7 +227,7 @@ static void tell_nodes(struct telling *t, uint64_t can_lead)
 }
 
 /* Lists leaders that will lose their role, and the writes that go to them now. */
-static void tell_leaders(struct telling *t, uint64_t can_lead, unsigned for_s)
+static void tell_leaders(struct plan_description *t, uint64_t can_lead, unsigned for_s)
 {
 	uint64_t now_us = model_end_us(t->m);
 
@@ -259,7 +261,7 @@ static void tell_leaders(struct telling *t, uint64_t can_lead, unsigned for_s)
 size_t plan_tell(const struct partition_plan *p, const struct model *m, struct plan_line *ret_lines)
 {
 	struct members all;
-	struct telling t = {.m = m, .all = &all, .lines = ret_lines};
+	struct plan_description t = {.m = m, .all = &all, .lines = ret_lines};
 	struct partition cut;
 
 	members_of(m, &all);

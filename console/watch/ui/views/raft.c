@@ -9,27 +9,27 @@
 
 enum part { PART_LOG_PROGRESS, PART_TERMS, PART_LINKS, PARTS };
 
-struct raft {
+struct raft_view {
 	enum part first; /* the parts before it have been scrolled away */
 	bool all_fit;
 	struct terms terms;
 };
 
 /* What fits on the screen, the most important parts first. */
-struct layout {
+struct raft_layout {
 	bool roles, tall, apart;
 	int h;
 };
 
-static int height(size_t nodes, const struct layout *l)
+static int height(size_t nodes, const struct raft_layout *l)
 {
 	return log_progress_height(nodes, l->tall) + terms_height(nodes, l->roles) +
 	       links_height(nodes) + (l->apart ? 2 : 0);
 }
 
-static struct layout layout_of(size_t nodes, int h)
+static struct raft_layout layout_of(size_t nodes, int h)
 {
-	struct layout l = {.roles = true};
+	struct raft_layout l = {.roles = true};
 
 	if (height(nodes, &l) > h)
 		l.roles = false;
@@ -45,9 +45,9 @@ static struct layout layout_of(size_t nodes, int h)
 
 static void draw(struct ui *ui, void *state, struct pane p)
 {
-	struct raft *r = state;
+	struct raft_view *r = state;
 	size_t nodes = model_nodes(ui->model);
-	struct layout l = layout_of(nodes, p.h);
+	struct raft_layout l = layout_of(nodes, p.h);
 	int y = 0;
 
 	if (ui_knows_nobody(ui, p))
@@ -73,7 +73,7 @@ static void draw(struct ui *ui, void *state, struct pane p)
 
 static bool is_scrollable(const struct ui *ui, const void *state)
 {
-	const struct raft *r = state;
+	const struct raft_view *r = state;
 
 	(void)ui;
 	return !r->all_fit;
@@ -81,7 +81,7 @@ static bool is_scrollable(const struct ui *ui, const void *state)
 
 static void scroll_down(struct ui *ui, void *state)
 {
-	struct raft *r = state;
+	struct raft_view *r = state;
 
 	(void)ui;
 	if (r->first + 1 < PARTS)
@@ -90,7 +90,7 @@ static void scroll_down(struct ui *ui, void *state)
 
 static void scroll_up(struct ui *ui, void *state)
 {
-	struct raft *r = state;
+	struct raft_view *r = state;
 
 	(void)ui;
 	if (r->first > 0)
@@ -109,7 +109,7 @@ static const struct key keys[] = {
 const struct view view_raft = {
 	.name = "raft",
 	.title = "Raft",
-	.state_bytes = sizeof(struct raft),
+	.state_bytes = sizeof(struct raft_view),
 	.draw = draw,
 	.keys = keys,
 };

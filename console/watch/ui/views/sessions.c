@@ -146,7 +146,7 @@ static void begin(struct ui *ui, void *state, const void *about)
 
 	(void)ui;
 	(void)about;
-	((struct listing *)state)->source = (struct listing_source){
+	((struct listing_view *)state)->source = (struct listing_source){
 		.argv = argv,
 		.fields = fields,
 		.convert = as_tree,
@@ -157,7 +157,7 @@ static void begin(struct ui *ui, void *state, const void *about)
 static void kill_session(struct ui *ui, void *state)
 {
 	action_printf(ui, "sessions kill %s",
-		      json_field_text(grid_cursor(&((struct listing *)state)->grid), "id"));
+		      json_field_text(grid_cursor(&((struct listing_view *)state)->grid), "id"));
 }
 
 static const struct key keys[] = {
@@ -173,7 +173,7 @@ const struct view view_sessions = {
 	.name = "sessions",
 	.title = "Sessions",
 	.short_title = "Sess",
-	.state_bytes = sizeof(struct listing),
+	.state_bytes = sizeof(struct listing_view),
 	.begin = begin,
 	.draw = listing_draw,
 	LISTING_FUNCTIONS,

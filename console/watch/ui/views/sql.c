@@ -105,7 +105,7 @@ static void read_results(struct sql *s, struct slice out)
 }
 
 /* Collects the command's messages, without those that are useful only for scripts. */
-static void take_notes(struct sql *s, const struct job *job)
+static void take_notes(struct sql *s, const struct ui_job *job)
 {
 	static const char name[] = "drover sql: ", place[] = "  at standard input:";
 	const char *at = (const char *)job->errors.data, *end = at + job->errors.len;
@@ -128,7 +128,7 @@ static void take_notes(struct sql *s, const struct job *job)
 	buf_done(&notes);
 }
 
-static void take_answer(void *ctx, const struct job *job)
+static void take_answer(void *ctx, const struct ui_job *job)
 {
 	struct sql *s = ctx;
 
@@ -264,7 +264,7 @@ static bool sql_press(struct ui *ui, void *state, unsigned key)
 /* Writes the result of the last request and its duration so far. */
 static void tell_outcome(const struct ui *ui, const struct sql *s, char *ret_text, size_t size)
 {
-	const struct job *job = s->job ? jobs_find(ui->jobs, s->job) : NULL;
+	const struct ui_job *job = s->job ? jobs_find(ui->jobs, s->job) : NULL;
 	const json_t *result = json_array_get(s->results, s->result);
 	size_t results = json_array_size(s->results), used = 0;
 	double took_ms = (double)s->took_us / 1000;

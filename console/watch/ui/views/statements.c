@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 struct statements {
-	struct listing listing; /* must be first */
+	struct listing_view listing; /* must be first */
 	struct ui *ui;
 	uint32_t plan_job;
 	char *explained; /* the row whose plan is awaited */
@@ -43,7 +43,7 @@ static void end(struct ui *ui, void *state)
 	listing_end(ui, state);
 }
 
-static void show_plan(void *ctx, const struct job *job)
+static void show_plan(void *ctx, const struct ui_job *job)
 {
 	struct statements *s = ctx;
 	struct buf text;

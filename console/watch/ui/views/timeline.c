@@ -98,7 +98,7 @@ void timeline_events(const struct timeline *t, const struct model *m, int group,
 	for (int i = 0; i < t->n; i++)
 		ret_kinds[i] = -1;
 	for (size_t i = end; i > 0; i--) {
-		const struct event *e = model_event(m, i - 1);
+		const struct model_event *e = model_event(m, i - 1);
 		if (e->at_us < t->from_us)
 			return;
 		int piece = timeline_piece(t, e->at_us);

@@ -23,7 +23,7 @@
 
 enum wal_column { AT, GROUP, INDEX, TERM, TABLE, OP, KEY_OF_ROW, CHANGE, COLUMNS };
 
-struct wal {
+struct wal_view {
 	struct list list;
 	struct list_filter rows;    /* entry i has the number gone + i + 1 */
 	int widths[COLUMNS];	    /* they never shrink, so that columns keep their place */
@@ -40,7 +40,7 @@ static void name_table(const json_t *change, char *ret_name, size_t size)
 }
 
 /* Whether each word of the filter is part of the table's or the operation's name. */
-static bool is_wanted(const struct wal *w, const struct entry_line *entry)
+static bool is_wanted(const struct wal_view *w, const struct entry_line *entry)
 {
 	char name[512];
 
@@ -50,13 +50,13 @@ static bool is_wanted(const struct wal *w, const struct entry_line *entry)
 }
 
 /* Returns the model's index of a row's entry. Only valid if the entry still exists. */
-static size_t index_of(const struct ui *ui, const struct wal *w, size_t row)
+static size_t index_of(const struct ui *ui, const struct wal_view *w, size_t row)
 {
 	return (size_t)(list_filter_at(&w->rows, row) - model_entries_gone(ui->model) - 1);
 }
 
 /* Returns NULL if the entry was dropped since the last drawing. */
-static const struct entry_line *entry_of(const struct ui *ui, const struct wal *w, size_t row)
+static const struct entry_line *entry_of(const struct ui *ui, const struct wal_view *w, size_t row)
 {
 	size_t i = index_of(ui, w, row);
 
@@ -65,7 +65,7 @@ static const struct entry_line *entry_of(const struct ui *ui, const struct wal *
 
 struct filter {
 	const struct model *model;
-	const struct wal *wal;
+	const struct wal_view *wal;
 };
 
 static bool is_number_wanted(const void *ctx, uint64_t number)
@@ -76,7 +76,7 @@ static bool is_number_wanted(const void *ctx, uint64_t number)
 	return is_wanted(f->wal, model_entry(f->model, (size_t)(number - gone - 1)));
 }
 
-static void update(struct ui *ui, struct wal *w, size_t room)
+static void update(struct ui *ui, struct wal_view *w, size_t room)
 {
 	const struct filter filter = {ui->model, w};
 	uint64_t gone = model_entries_gone(ui->model);
@@ -173,7 +173,7 @@ static const char *const heads[COLUMNS] = {"time",  "group",  "position", "term"
 					   "table", "change", "key",	  "values"};
 static const int widths_max[COLUMNS] = {15, 5, 20, 12, 28, 8, 24, 0};
 
-static void measure(struct wal *w, const struct cells *c)
+static void measure(struct wal_view *w, const struct cells *c)
 {
 	for (int i = 0; i < CHANGE; i++) {
 		int has = pane_width(c->text[i]);
@@ -198,7 +198,7 @@ static void draw_row(struct pane p, int y, const int *widths, const struct entry
 	}
 }
 
-static void draw_heads(const struct wal *w, struct pane p, const int *widths)
+static void draw_heads(const struct wal_view *w, struct pane p, const int *widths)
 {
 	int x = 1;
 
@@ -217,7 +217,7 @@ static void draw_heads(const struct wal *w, struct pane p, const int *widths)
 static void wal_draw(struct ui *ui, void *state, struct pane p)
 {
 	static const int ranks[COLUMNS] = {3, 5, 0, 4, 0, 0, 1, 0};
-	struct wal *w = state;
+	struct wal_view *w = state;
 	int widths[COLUMNS], room = p.h - 1;
 	struct cells c;
 
@@ -245,7 +245,7 @@ static void wal_draw(struct ui *ui, void *state, struct pane p)
 
 static void wal_begin(struct ui *ui, void *state, const void *about)
 {
-	struct wal *w = state;
+	struct wal_view *w = state;
 
 	(void)ui;
 	(void)about;
@@ -259,18 +259,18 @@ static void wal_begin(struct ui *ui, void *state, const void *about)
 static void wal_end(struct ui *ui, void *state)
 {
 	(void)ui;
-	list_filter_done(&((struct wal *)state)->rows);
+	list_filter_done(&((struct wal_view *)state)->rows);
 }
 
 static bool wal_press(struct ui *ui, void *state, unsigned key)
 {
 	(void)ui;
-	return list_press(&((struct wal *)state)->list, key, true);
+	return list_press(&((struct wal_view *)state)->list, key, true);
 }
 
 static json_t *wal_rows(struct ui *ui, void *state, size_t *ret_cursor)
 {
-	struct wal *w = state;
+	struct wal_view *w = state;
 	json_t *rows = json_array();
 
 	for (size_t i = 0; i < w->list.n; i++) {
@@ -297,7 +297,7 @@ static bool is_same_transaction(const struct entry_line *a, const struct entry_l
 /* Shows all changes of a transaction, which are next to one another. */
 static void show_transaction(struct ui *ui, void *state)
 {
-	struct wal *w = state;
+	struct wal_view *w = state;
 	const struct entry_line *entry = w->list.n > 0 ? entry_of(ui, w, w->list.cursor) : NULL;
 	size_t n = model_entries(ui->model), left_out = 0;
 	struct buf text;
@@ -329,7 +329,7 @@ static void show_transaction(struct ui *ui, void *state)
 
 static void wal_click(struct ui *ui, void *state, int y, int x, bool twice)
 {
-	struct wal *w = state;
+	struct wal_view *w = state;
 	size_t row;
 
 	(void)x;
@@ -343,7 +343,7 @@ static void wal_click(struct ui *ui, void *state, int y, int x, bool twice)
 
 static void switch_follow(struct ui *ui, void *state)
 {
-	struct wal *w = state;
+	struct wal_view *w = state;
 
 	(void)ui;
 	w->list.follow = !w->list.follow;
@@ -360,7 +360,7 @@ static const struct key keys[] = {
 const struct view view_wal = {
 	.name = "wal",
 	.title = "WAL",
-	.state_bytes = sizeof(struct wal),
+	.state_bytes = sizeof(struct wal_view),
 	.begin = wal_begin,
 	.end = wal_end,
 	.draw = wal_draw,

@@ -14,7 +14,7 @@
 struct making {
 	const struct schema_reading *r;
 	const struct data_column *column;
-	const struct tree *node;
+	const struct data_tree *node;
 	const char *word;
 	struct generator *g;
 };
@@ -37,7 +37,7 @@ static int missing(const struct making *m, const char *key)
 static int number_of(const struct making *m, const char *key, uint32_t scale, int64_t *ret_number,
 		     int *ret_cut)
 {
-	const struct tree *t = tree_get(m->node, key);
+	const struct data_tree *t = tree_get(m->node, key);
 
 	if (!t)
 		return missing(m, key);
@@ -183,7 +183,7 @@ static int check_enum(const struct making *m, const struct pattern *p)
 
 static int read_pattern(const struct making *m)
 {
-	const struct tree *t = tree_get(m->node, "pattern");
+	const struct data_tree *t = tree_get(m->node, "pattern");
 	const char *text;
 	struct err e = {0};
 
@@ -203,7 +203,7 @@ static int read_pattern(const struct making *m)
 static int time_of(const struct making *m, const char *key, bool *ret_of_day, int64_t *ret_us)
 {
 	enum data_kind kind = m->column->type.kind;
-	const struct tree *t = tree_get(m->node, key);
+	const struct data_tree *t = tree_get(m->node, key);
 
 	if (!t)
 		return missing(m, key);
@@ -268,7 +268,7 @@ static int read_null(const struct making *m)
 
 static int read_chance(const struct making *m)
 {
-	const struct tree *t = tree_get(m->node, "true_weight");
+	const struct data_tree *t = tree_get(m->node, "true_weight");
 	double weight;
 
 	if (!t)
@@ -281,7 +281,7 @@ static int read_chance(const struct making *m)
 
 static int read_list(const struct making *m, const char *key, const struct data_type *type)
 {
-	const struct tree *t = tree_get(m->node, key);
+	const struct data_tree *t = tree_get(m->node, key);
 
 	if (!t)
 		return missing(m, key);
@@ -311,7 +311,7 @@ static int read_one_of(const struct making *m)
 
 static int read_static(const struct making *m)
 {
-	const struct tree *t = tree_get(m->node, "value");
+	const struct data_tree *t = tree_get(m->node, "value");
 
 	if (!t)
 		return missing(m, "value");
@@ -328,8 +328,8 @@ static int read_sample(const struct making *m)
 	const struct data_type *type = &m->column->type;
 	struct data_type member = {
 		.kind = DATA_ENUM, .values = type->values, .values_n = type->values_n};
-	const struct tree *min = tree_get(m->node, "min_length");
-	const struct tree *max = tree_get(m->node, "max_length");
+	const struct data_tree *min = tree_get(m->node, "min_length");
+	const struct data_tree *max = tree_get(m->node, "max_length");
 	uint64_t least = 0, most = 0;
 	int rc = read_list(m, "pool", type->kind == DATA_SET ? &member : type->element);
 
@@ -387,7 +387,7 @@ static const struct {
 };
 #define WORDS_N (sizeof words / sizeof words[0])
 
-static int refuse_word(const struct schema_reading *r, const struct tree *at, const char *word)
+static int refuse_word(const struct schema_reading *r, const struct data_tree *at, const char *word)
 {
 	const char *names[WORDS_N + 1];
 	size_t i;
@@ -427,10 +427,10 @@ static int refuse_type(const struct making *m)
 }
 
 int schema_read_named_generator(const struct schema_reading *r, const struct data_column *c,
-				const struct tree *t, struct generator *g)
+				const struct data_tree *t, struct generator *g)
 {
 	struct making m = {r, c, t, NULL, g};
-	const struct tree *word = t->kind == TREE_MAP ? tree_get(t, "type") : t;
+	const struct data_tree *word = t->kind == TREE_MAP ? tree_get(t, "type") : t;
 	size_t i = 0;
 	int rc;
 

@@ -52,7 +52,7 @@ uint64_t schema_rows(const struct data_table *t, uint64_t rows_n)
 }
 
 static int read_column_name(const struct schema_reading *r, const struct data_table *t,
-			    const struct tree *node, struct data_columns *list)
+			    const struct data_tree *node, struct data_columns *list)
 {
 	const char *names[SCHEMA_COLUMNS_MAX + 1], *name;
 	uint32_t i;
@@ -75,7 +75,7 @@ static int read_column_name(const struct schema_reading *r, const struct data_ta
 }
 
 int schema_read_columns(const struct schema_reading *r, const struct data_table *t,
-			const struct tree *node, struct data_columns *ret_list)
+			const struct data_tree *node, struct data_columns *ret_list)
 {
 	int rc = 0;
 
@@ -90,7 +90,8 @@ int schema_read_columns(const struct schema_reading *r, const struct data_table 
 	return rc;
 }
 
-int schema_read_table_name(const struct schema_reading *r, const struct tree *node, int *ret_table)
+int schema_read_table_name(const struct schema_reading *r, const struct data_tree *node,
+			   int *ret_table)
 {
 	const char *names[SCHEMA_TABLES_MAX + 1], *name;
 	uint32_t i;
@@ -108,11 +109,12 @@ int schema_read_table_name(const struct schema_reading *r, const struct tree *no
 
 /* --- rows --- */
 
-static int read_rows(const struct schema_reading *r, struct data_table *t, const struct tree *node)
+static int read_rows(const struct schema_reading *r, struct data_table *t,
+		     const struct data_tree *node)
 {
 	static const char *const known[] = {"per", "times", "max", NULL};
-	const struct tree *per = tree_get(node, "per"), *times = tree_get(node, "times");
-	const struct tree *max = tree_get(node, "max");
+	const struct data_tree *per = tree_get(node, "per"), *times = tree_get(node, "times");
+	const struct data_tree *max = tree_get(node, "max");
 	int64_t millionths = 1000000;
 	int other = -1, cut = 0;
 
@@ -141,7 +143,7 @@ static int read_rows(const struct schema_reading *r, struct data_table *t, const
 
 /* --- indexes and foreign keys --- */
 
-static int take_list(const struct schema_reading *r, const struct tree *list, const char *key,
+static int take_list(const struct schema_reading *r, const struct data_tree *list, const char *key,
 		     size_t item_bytes, void *ret_items)
 {
 	if (list->kind != TREE_LIST || list->n > CONSTRAINTS_MAX)
@@ -152,10 +154,12 @@ static int take_list(const struct schema_reading *r, const struct tree *list, co
 	return items ? 0 : schema_no_memory(r);
 }
 
-static int read_index(const struct schema_reading *r, struct data_table *t, const struct tree *node)
+static int read_index(const struct schema_reading *r, struct data_table *t,
+		      const struct data_tree *node)
 {
 	static const char *const known[] = {"columns", "unique", NULL};
-	const struct tree *columns = tree_get(node, "columns"), *unique = tree_get(node, "unique");
+	const struct data_tree *columns = tree_get(node, "columns"),
+			       *unique = tree_get(node, "unique");
 	struct data_index *x = &t->indexes[t->indexes_n++];
 	int rc = node->kind == TREE_MAP ? schema_check_keys(r, node, known, "an index") : 0;
 
@@ -168,7 +172,7 @@ static int read_index(const struct schema_reading *r, struct data_table *t, cons
 	return rc ? rc : schema_read_columns(r, t, columns, &x->columns);
 }
 
-static int read_action(const struct schema_reading *r, const struct tree *node,
+static int read_action(const struct schema_reading *r, const struct data_tree *node,
 		       const char **ret_action)
 {
 	static const char *const actions[] = {"CASCADE", "SET NULL", "RESTRICT", "NO ACTION"};
@@ -207,10 +211,10 @@ static bool find_unique(struct data_foreign *f)
 	return found;
 }
 
-static int read_referenced(const struct schema_reading *r, const struct tree *node,
+static int read_referenced(const struct schema_reading *r, const struct data_tree *node,
 			   struct data_foreign *f)
 {
-	const struct tree *columns = tree_get(node, "referenced_columns");
+	const struct data_tree *columns = tree_get(node, "referenced_columns");
 	const struct data_table *parent = f->parent;
 	char names[SCHEMA_NAMES_MAX];
 	int rc = 0;
@@ -243,12 +247,12 @@ static int read_referenced(const struct schema_reading *r, const struct tree *no
 }
 
 static int read_foreign(const struct schema_reading *r, struct data_table *t,
-			const struct tree *node)
+			const struct data_tree *node)
 {
 	static const char *const known[] = {"columns",	 "references", "referenced_columns",
 					    "on_delete", "on_update",  NULL};
-	const struct tree *columns = tree_get(node, "columns");
-	const struct tree *references = tree_get(node, "references");
+	const struct data_tree *columns = tree_get(node, "columns");
+	const struct data_tree *references = tree_get(node, "references");
 	struct data_foreign *f = &t->foreigns[t->foreigns_n++];
 	int parent = 0;
 	int rc = node->kind == TREE_MAP ? schema_check_keys(r, node, known, "a foreign key") : 0;
@@ -273,13 +277,13 @@ static int read_foreign(const struct schema_reading *r, struct data_table *t,
 	return rc ? rc : read_referenced(r, node, f);
 }
 
-int schema_read_keys(const struct schema_reading *r, const struct tree *tables)
+int schema_read_keys(const struct schema_reading *r, const struct data_tree *tables)
 {
 	int rc = 0;
 
 	for (uint32_t i = 0; i < tables->n && !rc; i++) {
-		const struct tree *rows = tree_get(tables->items[i], "rows");
-		const struct tree *list = tree_get(tables->items[i], "indexes");
+		const struct data_tree *rows = tree_get(tables->items[i], "rows");
+		const struct data_tree *list = tree_get(tables->items[i], "indexes");
 		struct data_table *t = &r->schema->tables[i];
 		if (rows)
 			rc = read_rows(r, t, rows);
@@ -289,7 +293,7 @@ int schema_read_keys(const struct schema_reading *r, const struct tree *tables)
 			rc = read_index(r, t, list->items[k]);
 	}
 	for (uint32_t i = 0; i < tables->n && !rc; i++) {
-		const struct tree *list = tree_get(tables->items[i], "foreign_keys");
+		const struct data_tree *list = tree_get(tables->items[i], "foreign_keys");
 		struct data_table *t = &r->schema->tables[i];
 		if (list)
 			rc = take_list(r, list, "foreign_keys", sizeof *t->foreigns, &t->foreigns);
@@ -311,7 +315,7 @@ static const struct data_foreign *waiting_foreign(const struct data_table *t)
 	return NULL;
 }
 
-static bool has_waiting_reference(const struct schema *s, const struct data_table *t)
+static bool has_waiting_reference(const struct data_schema *s, const struct data_table *t)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		int other = t->columns[i].references;
@@ -337,7 +341,7 @@ static int refuse_cycle(const struct schema_reading *r)
 		at = waiting_foreign(at)->parent;
 		snprintf(path + n, sizeof path - n, " -> %s", at->name);
 	} while (at != t);
-	return schema_refuse(r, &(struct tree){.line = waiting_foreign(t)->line},
+	return schema_refuse(r, &(struct data_tree){.line = waiting_foreign(t)->line},
 			     "the foreign keys %s%s form a cycle, so no table can be filled first; "
 			     "give a column of one of them 'nulls: 1'",
 			     t->name, path);
@@ -346,7 +350,7 @@ static int refuse_cycle(const struct schema_reading *r)
 /* Plain references may form cycles. They are only disregarded when no table is ready otherwise. */
 int schema_rank_tables(const struct schema_reading *r)
 {
-	const struct schema *s = r->schema;
+	const struct data_schema *s = r->schema;
 	bool stuck = false;
 
 	for (uint32_t ranked = 0; ranked < s->tables_n;) {

@@ -123,7 +123,7 @@ static int refuse_shared(const struct schema_reading *r, const struct data_table
 {
 	char of_a[SCHEMA_NAMES_MAX], of_b[SCHEMA_NAMES_MAX];
 
-	return schema_refuse(r, &(struct tree){.line = t->line},
+	return schema_refuse(r, &(struct data_tree){.line = t->line},
 			     "the foreign keys (%s) and (%s) of '%s' share a column; that is only "
 			     "supported if the keys of '%s' and '%s' both begin with a foreign key "
 			     "to one table",
@@ -161,7 +161,7 @@ static int take_columns(const struct schema_reading *r, struct data_table *t, st
 	for (uint32_t i = 0; i < link->columns.n; i++) {
 		uint32_t at = link->columns.at[i];
 		struct data_column *c = &t->columns[at];
-		const struct draft *d = &r->drafts[t - r->schema->tables][at];
+		const struct column_draft *d = &r->drafts[t - r->schema->tables][at];
 		if ((link->scope && schema_columns_find(&link->scope->columns, at) >= 0) ||
 		    (link->parent == t && link->referenced.at[i] == at))
 			continue;

@@ -8,7 +8,7 @@
 struct planning {
 	const struct schema_reading *r;
 	struct data_table *t;
-	const struct draft *drafts;
+	const struct column_draft *drafts;
 	const struct data_columns *key; /* that is being planned */
 	struct key_part *last;		/* its last digit so far */
 };
@@ -78,7 +78,7 @@ static int choose_key(const struct planning *p)
 	if (!best)
 		t->primary = all;
 	return all.n ? 0
-		     : schema_refuse(p->r, &(struct tree){.line = t->line},
+		     : schema_refuse(p->r, &(struct data_tree){.line = t->line},
 				     "'%s' has no primary key and no column by which its rows can "
 				     "be told apart; add an integer, text or time without 'nulls'",
 				     t->name);
@@ -229,7 +229,7 @@ static bool is_unique(const struct data_table *t, const struct data_columns *key
 
 static bool is_referenced(const struct planning *p)
 {
-	const struct schema *s = p->r->schema;
+	const struct data_schema *s = p->r->schema;
 
 	for (const struct data_table *t = s->tables; t < s->tables + s->tables_n; t++) {
 		for (uint32_t i = 0; i < t->foreigns_n; i++) {
@@ -278,7 +278,7 @@ static int plan_key(struct planning *p, const struct data_columns *key, unsigned
 		return 0;
 	}
 	return schema_refuse(
-		p->r, &(struct tree){.line = line},
+		p->r, &(struct data_tree){.line = line},
 		"%s (%s) must be unique, but none of these columns can be generated "
 		"without repeats, or other keys use them all; remove the index, or give "
 		"one of its columns a generator such as sequential",

@@ -65,7 +65,7 @@ static int find_parent(const struct schema_reading *r, uint32_t table, uint32_t 
 {
 	const struct data_table *t = &r->schema->tables[table];
 	struct data_column *c = &t->columns[column];
-	struct draft *d = &r->drafts[table][column];
+	struct column_draft *d = &r->drafts[table][column];
 
 	for (const struct data_foreign *f = t->foreigns; f < t->foreigns + t->foreigns_n; f++) {
 		int place = schema_columns_find(&f->columns, column);
@@ -95,7 +95,7 @@ static int find_parent(const struct schema_reading *r, uint32_t table, uint32_t 
 /* Gives a column without a type that of the column it refers to. */
 static int inherit(const struct schema_reading *r, uint32_t table, uint32_t column)
 {
-	const struct draft *d = &r->drafts[table][column], *from = d;
+	const struct column_draft *d = &r->drafts[table][column], *from = d;
 	struct data_column *c = &r->schema->tables[table].columns[column];
 
 	for (uint32_t i = 0; !from->typed && from->parent && i <= DEPTH_MAX; i++) {
@@ -110,7 +110,7 @@ static int inherit(const struct schema_reading *r, uint32_t table, uint32_t colu
 				  c->name);
 }
 
-static int refuse_type(const struct schema_reading *r, const struct draft *d,
+static int refuse_type(const struct schema_reading *r, const struct column_draft *d,
 		       const struct data_column *c, const struct data_table *parent,
 		       uint32_t column)
 {
@@ -125,7 +125,7 @@ static int check_types(const struct schema_reading *r, uint32_t table, uint32_t 
 {
 	const struct data_table *t = &r->schema->tables[table];
 	const struct data_column *c = &t->columns[column];
-	const struct draft *d = &r->drafts[table][column];
+	const struct column_draft *d = &r->drafts[table][column];
 
 	if (d->references && d->typed && !holds(&c->type, &d->parent->columns[c->referenced].type))
 		return refuse_type(r, d, c, d->parent, c->referenced);
@@ -164,7 +164,7 @@ static int guess(const struct schema_reading *r, uint32_t table, uint32_t column
 {
 	const struct data_table *t = &r->schema->tables[table];
 	struct data_column *c = &t->columns[column];
-	const struct draft *d = &r->drafts[table][column];
+	const struct column_draft *d = &r->drafts[table][column];
 
 	if (d->parent || d->generator || (has_simple_key(t) && column == t->key))
 		return 0;
@@ -194,7 +194,7 @@ static int constrain(const struct schema_reading *r, uint32_t table, uint32_t co
 {
 	const struct data_table *t = &r->schema->tables[table];
 	struct data_column *c = &t->columns[column];
-	const struct draft *d = &r->drafts[table][column];
+	const struct column_draft *d = &r->drafts[table][column];
 
 	for (const struct data_index *x = t->indexes; x < t->indexes + t->indexes_n; x++)
 		c->unique |= x->unique && x->columns.n == 1 && x->columns.at[0] == column;
@@ -214,11 +214,11 @@ static int constrain(const struct schema_reading *r, uint32_t table, uint32_t co
 
 /* Rejects settings of a column that are valid alone but conflict with each other. */
 static int check(const struct schema_reading *r, const struct data_table *t,
-		 const struct data_column *c, const struct draft *d)
+		 const struct data_column *c, const struct column_draft *d)
 {
 	const struct generator *g = c->generator;
 	bool key = has_simple_key(t) && c == &t->columns[t->key], skewed = g->skew > 0;
-	const struct tree *at = d->generator ? d->generator : d->node;
+	const struct data_tree *at = d->generator ? d->generator : d->node;
 	uint64_t last;
 
 	if (skewed && (c->unique || (g->part && g->part->role != KEY_RANDOM)))
@@ -241,8 +241,8 @@ static int check(const struct schema_reading *r, const struct data_table *t,
 static int read_generator(const struct schema_reading *r, uint32_t table, uint32_t column)
 {
 	struct data_column *c = &r->schema->tables[table].columns[column];
-	const struct draft *d = &r->drafts[table][column];
-	const struct tree *skew = tree_get(d->generator, "skew");
+	const struct column_draft *d = &r->drafts[table][column];
+	const struct data_tree *skew = tree_get(d->generator, "skew");
 	int rc = skew ? schema_real(r, skew, "'skew'", ZIPF_SKEW_MAX, &c->generator->skew) : 0;
 
 	if (c->references >= 0)
@@ -255,7 +255,7 @@ static int complete_generator(const struct schema_reading *r, uint32_t table, ui
 {
 	const struct data_table *t = &r->schema->tables[table];
 	struct data_column *c = &t->columns[column];
-	const struct draft *d = &r->drafts[table][column];
+	const struct column_draft *d = &r->drafts[table][column];
 	struct generator *g = c->generator;
 	int rc = check_circle(r, table, column);
 

@@ -17,7 +17,7 @@ const char *const schema_type_parameters[] = {"length", "width",	"precision",	 "
 /* The YAML nodes of a type's parameters; NULL: not given. In the order of
  * schema_type_parameters. */
 struct parameters {
-	const struct tree *length, *width, *precision, *scale, *values, *element, *geometry;
+	const struct data_tree *length, *width, *precision, *scale, *values, *element, *geometry;
 };
 
 static bool takes(enum data_kind kind, size_t parameter)
@@ -39,7 +39,7 @@ static bool takes(enum data_kind kind, size_t parameter)
 	}
 }
 
-static int refuse_word(const struct schema_reading *r, const struct tree *at, const char *word)
+static int refuse_word(const struct schema_reading *r, const struct data_tree *at, const char *word)
 {
 	const char *near = type_word_nearest(word);
 
@@ -51,7 +51,7 @@ static int refuse_word(const struct schema_reading *r, const struct tree *at, co
 }
 
 /* The part of "varchar(100)" or "decimal(10, 2)" in parentheses. */
-static int read_parentheses(const struct schema_reading *r, const struct tree *at,
+static int read_parentheses(const struct schema_reading *r, const struct data_tree *at,
 			    const char *inside, struct data_type *t)
 {
 	unsigned a, b = 0;
@@ -76,7 +76,8 @@ static int read_parentheses(const struct schema_reading *r, const struct tree *a
 	return 0;
 }
 
-static int read_values(const struct schema_reading *r, const struct tree *list, struct data_type *t)
+static int read_values(const struct schema_reading *r, const struct data_tree *list,
+		       struct data_type *t)
 {
 	if (list->kind != TREE_LIST || list->n == 0)
 		return schema_refuse(r, list, "%s needs a list of values: [a, b]",
@@ -106,7 +107,7 @@ static int read_values(const struct schema_reading *r, const struct tree *list, 
 	return 0;
 }
 
-static int read_geometry(const struct schema_reading *r, const struct tree *word,
+static int read_geometry(const struct schema_reading *r, const struct data_tree *word,
 			 struct data_type *t)
 {
 	static const char *const names[] = {"point",
@@ -157,7 +158,7 @@ static int read_numbers(const struct schema_reading *r, const struct parameters 
 }
 
 /* Fills in what the file leaves out, and refuses what no database has. */
-static int complete(const struct schema_reading *r, const struct tree *at, struct data_type *t)
+static int complete(const struct schema_reading *r, const struct data_tree *at, struct data_type *t)
 {
 	if (t->kind == DATA_VAR_CHAR && t->length == 0)
 		t->length = 255;
@@ -193,8 +194,8 @@ static int complete(const struct schema_reading *r, const struct tree *at, struc
 static int read_parameters(const struct schema_reading *r, const struct parameters *p,
 			   unsigned depth, struct data_type *t)
 {
-	const struct tree *all[] = {p->length, p->width,   p->precision, p->scale,
-				    p->values, p->element, p->geometry};
+	const struct data_tree *all[] = {p->length, p->width,	p->precision, p->scale,
+					 p->values, p->element, p->geometry};
 	struct type_hint hint;
 	int rc;
 
@@ -219,20 +220,20 @@ static int read_parameters(const struct schema_reading *r, const struct paramete
 	return schema_read_type(r, p->element, NULL, depth + 1, t->element, &hint);
 }
 
-static void find_parameters(const struct tree *map, struct parameters *p)
+static void find_parameters(const struct data_tree *map, struct parameters *p)
 {
-	const struct tree **all[] = {&p->length, &p->width,   &p->precision, &p->scale,
-				     &p->values, &p->element, &p->geometry};
+	const struct data_tree **all[] = {&p->length, &p->width,   &p->precision, &p->scale,
+					  &p->values, &p->element, &p->geometry};
 
 	for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
-		const struct tree *found = tree_get(map, schema_type_parameters[i]);
+		const struct data_tree *found = tree_get(map, schema_type_parameters[i]);
 		if (found)
 			*all[i] = found;
 	}
 }
 
 /* {enum: [a, b]}, {varchar: 100}, {decimal: [10, 2]}, {array: int} */
-static void read_short_map(const struct tree *value, enum data_kind kind, struct parameters *p)
+static void read_short_map(const struct data_tree *value, enum data_kind kind, struct parameters *p)
 {
 	switch (kind) {
 	case DATA_ENUM:
@@ -254,14 +255,14 @@ static void read_short_map(const struct tree *value, enum data_kind kind, struct
 	}
 }
 
-int schema_read_type(const struct schema_reading *r, const struct tree *t,
-		     const struct tree *beside, unsigned depth, struct data_type *ret_type,
+int schema_read_type(const struct schema_reading *r, const struct data_tree *t,
+		     const struct data_tree *beside, unsigned depth, struct data_type *ret_type,
 		     struct type_hint *ret_hint)
 {
 	static const char *const known[] = {"type",	    "length",	     "width",
 					    "precision",    "scale",	     "values",
 					    "element_type", "geometry_type", NULL};
-	const struct tree *named = t;
+	const struct data_tree *named = t;
 	const struct type_word *w;
 	struct parameters p = {0};
 	const char *word;

@@ -24,7 +24,7 @@ void schema_bounds(const struct data_type *type, int64_t *ret_least, int64_t *re
 	}
 }
 
-static int check_member(const struct schema_reading *r, const struct tree *t,
+static int check_member(const struct schema_reading *r, const struct data_tree *t,
 			const struct data_type *type, struct slice value)
 {
 	const char *shown = t->kind == TREE_TEXT ? t->text : "this list";
@@ -37,7 +37,7 @@ static int check_member(const struct schema_reading *r, const struct tree *t,
 			     shown, type->values[0]);
 }
 
-static int check_text(const struct schema_reading *r, const struct tree *t,
+static int check_text(const struct schema_reading *r, const struct data_tree *t,
 		      const struct data_type *type, struct cell *c)
 {
 	if (type->kind == DATA_ENUM)
@@ -50,7 +50,7 @@ static int check_text(const struct schema_reading *r, const struct tree *t,
 	return 0;
 }
 
-static int check_value(const struct schema_reading *r, const struct tree *t,
+static int check_value(const struct schema_reading *r, const struct data_tree *t,
 		       const struct data_type *type, struct cell *c)
 {
 	int64_t least, most;
@@ -65,7 +65,7 @@ static int check_value(const struct schema_reading *r, const struct tree *t,
 					     data_kind_name(type->kind));
 	}
 	for (size_t i = 0; c->kind == CELL_LIST && i < c->list.n && !rc; i++) {
-		const struct tree *at = t->kind == TREE_LIST ? t->items[i] : t;
+		const struct data_tree *at = t->kind == TREE_LIST ? t->items[i] : t;
 		struct cell item = c->list.p[i];
 		rc = type->element ? check_value(r, at, type->element, &item)
 				   : check_member(r, at, type, item.s);
@@ -73,7 +73,7 @@ static int check_value(const struct schema_reading *r, const struct tree *t,
 	return rc;
 }
 
-int schema_read_value(const struct schema_reading *r, const struct tree *t,
+int schema_read_value(const struct schema_reading *r, const struct data_tree *t,
 		      const struct data_type *type, bool nullable, struct cell *ret_cell)
 {
 	enum cell_kind kind = cell_kind_of(type->kind);

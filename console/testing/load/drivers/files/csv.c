@@ -91,7 +91,7 @@ static void put_head(struct buf *b, const struct data_table *t)
 
 /* --- reading --- */
 
-struct field {
+struct csv_field {
 	struct slice text;
 	bool quoted;
 	bool last;
@@ -99,7 +99,7 @@ struct field {
 
 /* Takes the next field off the line; what is in quotes is decoded in place: a line is read only
  * once. */
-static struct field take_field(struct slice *line, char separator)
+static struct csv_field take_field(struct slice *line, char separator)
 {
 	uint8_t *p = (uint8_t *)(uintptr_t)line->p;
 	uint8_t *end = p + line->n, *from = p, *to = p;
@@ -125,7 +125,7 @@ static struct field take_field(struct slice *line, char separator)
 	*line = slice_of(next, (size_t)(end - next));
 	if (to > p && *p == '\'' && is_formula(slice_of(p, (size_t)(to - p))))
 		p++;
-	return (struct field){slice_of(p, (size_t)(to - p)), quoted, last};
+	return (struct csv_field){slice_of(p, (size_t)(to - p)), quoted, last};
 }
 
 /* Returns the first comma, semicolon or tab outside quotes; a comma if there is none. */
@@ -177,7 +177,7 @@ static int get_head(struct files_shape *s, const struct data_table *t, struct sl
 	s->columns = calloc(fields_max, sizeof(*s->columns));
 	if (!s->columns)
 		return err_set(e, ERR_NOMEM, "out of memory for the header");
-	struct field f = {0};
+	struct csv_field f = {0};
 	for (s->fields_n = 0; !f.last; s->fields_n++) {
 		f = take_field(&line, s->separator);
 		s->columns[s->fields_n] = find_column(t, f.text);
@@ -187,7 +187,7 @@ static int get_head(struct files_shape *s, const struct data_table *t, struct sl
 
 static int get(struct files_shape *s, struct parsed_row *row, struct slice line, struct err *e)
 {
-	struct field f = {0};
+	struct csv_field f = {0};
 
 	for (uint32_t i = 0; !f.last; i++) {
 		f = take_field(&line, s->separator);

@@ -16,7 +16,7 @@
 
 #define BUF_BYTES_MAX ((size_t)1 << 30) /* of rows on their way to a file */
 
-struct files {
+struct files_source {
 	struct source source;
 	const struct files_format *format;
 	char path[SOURCE_ADDRESS_MAX];
@@ -28,7 +28,7 @@ struct files {
 
 /* --- the directory --- */
 
-static int open_dir(struct files *f, struct err *e)
+static int open_dir(struct files_source *f, struct err *e)
 {
 	if (f->directory >= 0)
 		return 0;
@@ -43,7 +43,7 @@ static int open_dir(struct files *f, struct err *e)
 	return err_sys(e, ERR_IO, errno, "cannot open directory %s", f->path);
 }
 
-static int make_directory(struct files *f, struct err *e)
+static int make_directory(struct files_source *f, struct err *e)
 {
 	int sys = file_make_directory(f->path, 0777);
 
@@ -61,10 +61,10 @@ int files_open(struct source **ret_source, const struct source_kind *kind,
 		return err_set(e, ERR_INVALID,
 			       "'%s' is not a directory; %s files need one, such as %s", o->address,
 			       format->text, kind->address);
-	struct files *f = calloc(1, sizeof(*f));
+	struct files_source *f = calloc(1, sizeof(*f));
 	if (!f)
 		return err_set(e, ERR_NOMEM, "out of memory for a source");
-	*f = (struct files){
+	*f = (struct files_source){
 		.source.kind = kind, .format = format, .directory = -1, .worker = o->worker};
 	buf_init(&f->buf, BUF_BYTES_MAX);
 	snprintf(f->path, sizeof(f->path), "%s", path);
@@ -79,7 +79,7 @@ int files_open(struct source **ret_source, const struct source_kind *kind,
 
 void files_close(struct source *s)
 {
-	struct files *f = (struct files *)s;
+	struct files_source *f = (struct files_source *)s;
 
 	while (f->parts) {
 		struct files_part *p = f->parts;
@@ -94,7 +94,7 @@ void files_close(struct source *s)
 
 void files_version(struct source *s, char *ret_text, size_t size)
 {
-	snprintf(ret_text, size, "%s files", ((struct files *)s)->format->text);
+	snprintf(ret_text, size, "%s files", ((struct files_source *)s)->format->text);
 }
 
 /* --- the files of a table --- */
@@ -127,7 +127,7 @@ int files_check(const struct data_table *t, uint32_t batch, struct err *e)
 	return 0;
 }
 
-static bool belongs(const struct files *f, const struct data_table *t, const char *name)
+static bool belongs(const struct files_source *f, const struct data_table *t, const char *name)
 {
 	size_t n = strlen(name), extension = strlen(f->format->extension);
 
@@ -138,8 +138,9 @@ static bool belongs(const struct files *f, const struct data_table *t, const cha
 }
 
 /* Calls `each` for every file of a table until it returns not 0. */
-static int each_file(struct files *f, const struct data_table *t,
-		     int (*each)(struct files *f, const char *name, void *ctx, struct err *e),
+static int each_file(struct files_source *f, const struct data_table *t,
+		     int (*each)(struct files_source *f, const char *name, void *ctx,
+				 struct err *e),
 		     void *ctx, struct err *e)
 {
 	int rc = open_dir(f, e);
@@ -162,16 +163,16 @@ static int each_file(struct files *f, const struct data_table *t,
 	return rc;
 }
 
-struct reading {
+struct file_reading {
 	const struct data_table *table;
 	struct source_found found;
 	int (*each)(void *ctx, const struct cell *cells); /* NULL: rows are only counted */
 	void *ctx;
 };
 
-static int read_file(struct files *f, const char *name, void *ctx, struct err *e)
+static int read_file(struct files_source *f, const char *name, void *ctx, struct err *e)
 {
-	struct reading *g = ctx;
+	struct file_reading *g = ctx;
 	struct files_reader r;
 	struct slice line;
 	int fd = openat(f->directory, name, O_RDONLY | O_CLOEXEC);
@@ -198,8 +199,8 @@ static int read_file(struct files *f, const char *name, void *ctx, struct err *e
 int files_look(struct source *s, const struct data_table *t, struct source_found *ret_found,
 	       struct err *e)
 {
-	struct reading g = {.table = t};
-	int rc = each_file((struct files *)s, t, read_file, &g, e);
+	struct file_reading g = {.table = t};
+	int rc = each_file((struct files_source *)s, t, read_file, &g, e);
 
 	if (rc < 0 && rc != ERR_NOT_FOUND)
 		return rc;
@@ -210,21 +211,21 @@ int files_look(struct source *s, const struct data_table *t, struct source_found
 int files_scan(struct source *s, const struct data_table *t,
 	       int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
 {
-	struct reading g = {.table = t, .each = each, .ctx = ctx};
-	int rc = each_file((struct files *)s, t, read_file, &g, e);
+	struct file_reading g = {.table = t, .each = each, .ctx = ctx};
+	int rc = each_file((struct files_source *)s, t, read_file, &g, e);
 
 	if (rc == 0 && !g.found.exists) {
 		char name[FILES_NAME_MAX];
-		files_name(name, ((struct files *)s)->format, t, 0);
+		files_name(name, ((struct files_source *)s)->format, t, 0);
 		return err_set(e, ERR_NOT_FOUND, "there is no %s in %s", name,
-			       ((struct files *)s)->path);
+			       ((struct files_source *)s)->path);
 	}
 	return rc;
 }
 
 int files_create(struct source *s, const struct data_table *t, struct err *e)
 {
-	struct files *f = (struct files *)s;
+	struct files_source *f = (struct files_source *)s;
 	int rc = files_check(t, 0, e);
 
 	if (rc == 0)
@@ -232,7 +233,7 @@ int files_create(struct source *s, const struct data_table *t, struct err *e)
 	return rc == 0 ? open_dir(f, e) : rc;
 }
 
-static int drop_file(struct files *f, const char *name, void *ctx, struct err *e)
+static int drop_file(struct files_source *f, const char *name, void *ctx, struct err *e)
 {
 	(void)ctx;
 	if (unlinkat(f->directory, name, 0) < 0 && errno != ENOENT)
@@ -240,7 +241,7 @@ static int drop_file(struct files *f, const char *name, void *ctx, struct err *e
 	return 0;
 }
 
-static void close_part(struct files *f, const struct data_table *t)
+static void close_part(struct files_source *f, const struct data_table *t)
 {
 	for (struct files_part **at = &f->parts; *at; at = &(*at)->next) {
 		struct files_part *p = *at;
@@ -254,7 +255,7 @@ static void close_part(struct files *f, const struct data_table *t)
 
 int files_drop(struct source *s, const struct data_table *t, struct err *e)
 {
-	struct files *f = (struct files *)s;
+	struct files_source *f = (struct files_source *)s;
 
 	close_part(f, t);
 	int rc = each_file(f, t, drop_file, NULL, e);
@@ -263,7 +264,7 @@ int files_drop(struct source *s, const struct data_table *t, struct err *e)
 
 /* --- writing --- */
 
-static struct files_part *find_part(struct files *f, const struct data_table *t)
+static struct files_part *find_part(struct files_source *f, const struct data_table *t)
 {
 	struct files_part *p = f->parts;
 
@@ -274,7 +275,7 @@ static struct files_part *find_part(struct files *f, const struct data_table *t)
 
 int files_write(struct source *s, const struct source_batch *b, uint64_t *bytes, struct err *e)
 {
-	struct files *f = (struct files *)s;
+	struct files_source *f = (struct files_source *)s;
 	struct files_part *p = find_part(f, rows_table(b->rows));
 	int rc = 0;
 
@@ -292,7 +293,7 @@ int files_write(struct source *s, const struct source_batch *b, uint64_t *bytes,
 
 int files_finish(struct source *s, const struct data_table *t, struct err *e)
 {
-	struct files *f = (struct files *)s;
+	struct files_source *f = (struct files_source *)s;
 	struct files_part *p = find_part(f, t);
 	int rc = p ? files_part_finish(p, e) : 0;
 

@@ -30,7 +30,7 @@ int introspect_write(struct found_database *d, const char *only, const char *pat
 		     struct buf *notes, struct err *e);
 
 /* Some tables of a schema, parents first. */
-struct table_list {
+struct data_table_list {
 	const struct data_table *const *at;
 	uint32_t n;
 };
@@ -44,16 +44,18 @@ struct replace_plan {
 
 /* Decides how to replace the tables of a run, and changes nothing. ERR_REFUSED: rows of another
  * table may refer to them. */
-int introspect_plan(struct found_database *d, struct source *s, struct table_list tables,
+int introspect_plan(struct found_database *d, struct source *s, struct data_table_list tables,
 		    struct replace_plan *ret_plan, struct err *e);
 /* Drops or empties some or all of them, after introspect_plan. */
-int introspect_replace(const struct found_database *d, struct source *s, struct table_list tables,
-		       const struct replace_plan *plan, struct err *e);
+int introspect_replace(const struct found_database *d, struct source *s,
+		       struct data_table_list tables, const struct replace_plan *plan,
+		       struct err *e);
 /* ERR_REFUSED: the table exists, but lacks a column of the schema, or requires one that the schema
  * lacks. */
 int introspect_compare_columns(const struct found_database *d, const struct data_table *t,
 			       struct err *e);
 /* ERR_REFUSED: a table exists, but lacks an index or foreign key that the schema declares. */
-int introspect_compare(const struct found_database *d, struct table_list tables, struct err *e);
+int introspect_compare(const struct found_database *d, struct data_table_list tables,
+		       struct err *e);
 
 #endif

@@ -123,7 +123,7 @@ static int visit_children(struct found_database *d, struct source *s, struct rep
 	return 0;
 }
 
-int introspect_plan(struct found_database *d, struct source *s, struct table_list tables,
+int introspect_plan(struct found_database *d, struct source *s, struct data_table_list tables,
 		    struct replace_plan *ret_plan, struct err *e)
 {
 	struct replace_plan plan = {0};
@@ -166,7 +166,7 @@ static int run_on(struct source *s, const char *verb, const char *table, struct 
 
 /* PostgreSQL takes all tables at once, and must be told of the empty ones that refer to them. */
 static int replace_at_once(const struct found_database *d, struct source *s,
-			   struct table_list tables, bool keep, struct err *e)
+			   struct data_table_list tables, bool keep, struct err *e)
 {
 	const char *before = keep ? "TRUNCATE " : "DROP TABLE IF EXISTS ";
 	struct buf b;
@@ -189,7 +189,7 @@ static int replace_at_once(const struct found_database *d, struct source *s,
 /* Children first. The schema may not know all foreign keys, so a table whose rows are still
  * referred to is tried again after the others. */
 static int replace_in_turn(const struct found_database *d, struct source *s,
-			   struct table_list tables, const char *verb, struct err *e)
+			   struct data_table_list tables, const char *verb, struct err *e)
 {
 	bool done[SCHEMA_TABLES_MAX] = {0}, advanced = true;
 	int blocked = ERR_STALE;
@@ -210,8 +210,9 @@ static int replace_in_turn(const struct found_database *d, struct source *s,
 	return blocked ? e->code = ERR_REFUSED : 0;
 }
 
-int introspect_replace(const struct found_database *d, struct source *s, struct table_list tables,
-		       const struct replace_plan *plan, struct err *e)
+int introspect_replace(const struct found_database *d, struct source *s,
+		       struct data_table_list tables, const struct replace_plan *plan,
+		       struct err *e)
 {
 	const char *verb = plan->keep ? "DELETE FROM " : "DROP TABLE IF EXISTS ";
 
@@ -275,7 +276,7 @@ int introspect_compare_columns(const struct found_database *d, const struct data
 	return 0;
 }
 
-int introspect_compare(const struct found_database *d, struct table_list tables, struct err *e)
+int introspect_compare(const struct found_database *d, struct data_table_list tables, struct err *e)
 {
 	for (uint32_t i = 0; i < tables.n; i++) {
 		const struct data_table *t = tables.at[i];

@@ -196,7 +196,7 @@ static void put_file(struct buf *b, const struct found_database *d)
 
 /* --- how many rows fit --- */
 
-static int try_rows(struct schema *s, uint32_t table, uint64_t n, struct err *e)
+static int try_rows(struct data_schema *s, uint32_t table, uint64_t n, struct err *e)
 {
 	struct rows_options o = {.schema = s, .rows_n = ROWS_TRIED};
 	struct rows *rows = NULL;
@@ -207,7 +207,8 @@ static int try_rows(struct schema *s, uint32_t table, uint64_t n, struct err *e)
 	return rc;
 }
 
-static int limit_rows(struct found_database *d, struct schema *s, uint32_t table, struct err *e)
+static int limit_rows(struct found_database *d, struct data_schema *s, uint32_t table,
+		      struct err *e)
 {
 	struct found_table *t = introspect_table(d, s->tables[table].name);
 	uint64_t fits = 1, too_many = schema_rows(&s->tables[table], ROWS_TRIED);
@@ -228,7 +229,7 @@ static int limit_rows(struct found_database *d, struct schema *s, uint32_t table
 
 /* The parent of a link needs a row for each row of the link's scope (key_part.h). If a parent of t
  * has too few, this limits the scope's table and returns true. */
-static bool limit_scope(struct found_database *d, struct schema *s, const struct data_table *t)
+static bool limit_scope(struct found_database *d, struct data_schema *s, const struct data_table *t)
 {
 	for (const struct key_part *p = t->parts; p; p = p->next) {
 		if (!p->scope || p->parent == t || p->parent->rows >= p->scope->parent->rows)
@@ -247,7 +248,7 @@ static bool limit_scope(struct found_database *d, struct schema *s, const struct
 static int check_file(struct found_database *d, const struct buf *file, const char *path,
 		      struct err *e)
 {
-	struct schema *s = NULL;
+	struct data_schema *s = NULL;
 	int rc = schema_parse(&s, buf_slice(file), path, e);
 
 	/* Parents first. A new limit for a scope affects the tables that refer to it, so all are
