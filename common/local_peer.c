@@ -17,7 +17,7 @@
 #define FIRST_PERSON 1000 /* the lowest uid that Linux distributions give to people */
 #define ACCOUNT_BYTES 16384
 #define ENDS_MAX 128
-#define TOLD_MS 60000
+#define LOG_INTERVAL_MS 60000
 
 /* The connection from the other process's view: `own` is that process's end. */
 struct ends {
@@ -204,7 +204,7 @@ bool local_peer_is_person(int fd)
 
 	if (known && local_peer_account_is_person(uid))
 		return true;
-	if (!log_allowed_every(&limit, TOLD_MS, &left_out))
+	if (!log_allowed_every(&limit, LOG_INTERVAL_MS, &left_out))
 		return false;
 	if (known)
 		log_info("main",

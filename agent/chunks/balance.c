@@ -13,7 +13,7 @@
 #define REST 20		   /* after a page with nothing to move, sleep this multiple of its time */
 
 /* false while a node is briefly away, or is up but has not reported its disk space. */
-static bool all_have_told(const struct chunk_nodes *nodes)
+static bool all_have_reported(const struct chunk_nodes *nodes)
 {
 	for (size_t i = 0; i < nodes->n; i++) {
 		const struct decide_node *node = &nodes->list[i];
@@ -28,7 +28,7 @@ static void judge(struct balance *b, const struct heal *h, struct chunk_asker *a
 		  struct chunk_nodes *nodes)
 {
 	chunk_nodes_ask_space(nodes, a->cluster);
-	if (!all_have_told(nodes))
+	if (!all_have_reported(nodes))
 		return;
 	b->looked_ms = h->looked_ms;
 	b->loads = h->loads;

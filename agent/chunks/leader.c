@@ -26,12 +26,13 @@
 /* A namespace whose group this node leads. */
 struct led {
 	struct namespace_list_row row;
-	bool here;	     /* still led: set in each round */
-	bool is_files;	     /* it had a file system at the last FS_INFO */
-	uint64_t asked_ms;   /* 0: never */
-	uint64_t plain_at;   /* defined() when it was found to have no file system; or UINT64_MAX */
-	uint64_t files_at;   /* defined() when it was last found to have a file system */
-	uint64_t counted_at; /* its version() when it was last asked */
+	bool here;	       /* still led: set in each round */
+	bool is_files;	       /* it had a file system at the last FS_INFO */
+	uint64_t asked_ms;     /* 0: never */
+	uint64_t no_volume_at; /* defined() when it was found to have no file system; or UINT64_MAX
+				*/
+	uint64_t files_at;     /* defined() when it was last found to have a file system */
+	uint64_t counted_at;   /* its version() when it was last asked */
 	uint64_t expired_ms;
 	struct fs_info info;
 	struct heal heal;
@@ -68,7 +69,7 @@ static struct led *find(struct chunk_leader *l, const struct namespace_list_row 
 	}
 	if (!ARRAY_GROW(l->led, l->led_n))
 		return NULL;
-	l->led[l->led_n] = (struct led){.row = *row, .plain_at = UINT64_MAX};
+	l->led[l->led_n] = (struct led){.row = *row, .no_volume_at = UINT64_MAX};
 	return &l->led[l->led_n++];
 }
 
@@ -231,14 +232,14 @@ static bool is_outdated(const struct chunk_leader *l, const struct led *led, uin
 	if (led->is_files)
 		return led->counted_at != version(l, led);
 	/* During a restore, the namespace temporarily has no file system. */
-	return led->info.volume && led->plain_at != defined(l, led);
+	return led->info.volume && led->no_volume_at != defined(l, led);
 }
 
 /* Whether to read FS_INFO again. A namespace without a file system is rarely queried while its
  * schema is unchanged, since creating a file system changes the schema. */
 static bool is_due(const struct chunk_leader *l, const struct led *led, uint64_t now_ms)
 {
-	uint64_t every_ms = led->plain_at == defined(l, led) ? SELDOM_MS : l->round_ms;
+	uint64_t every_ms = led->no_volume_at == defined(l, led) ? SELDOM_MS : l->round_ms;
 
 	return led->asked_ms == 0 || now_ms - led->asked_ms >= every_ms ||
 	       is_outdated(l, led, now_ms);
@@ -283,7 +284,7 @@ static int refresh(struct chunk_leader *l, struct led *led, uint64_t *took_us)
 
 	led->counted_at = version(l, led);
 	int rc = ask_info(l, led, NULL);
-	led->plain_at = rc == ERR_NOT_FOUND ? definitions : UINT64_MAX;
+	led->no_volume_at = rc == ERR_NOT_FOUND ? definitions : UINT64_MAX;
 	report(l, led);
 	if (rc < 0)
 		return rc;
@@ -305,7 +306,7 @@ static bool go_round(struct chunk_leader *l, bool afresh)
 	look_at_nodes(l);
 	for (size_t i = 0; i < l->led_n; i++) {
 		struct led *led = &l->led[i];
-		if (is_due(l, led, now_ms) || (afresh && led->plain_at != defined(l, led))) {
+		if (is_due(l, led, now_ms) || (afresh && led->no_volume_at != defined(l, led))) {
 			if (!led->is_files && asks++ >= ASKS_MAX)
 				continue;
 			led->asked_ms = now_ms;

@@ -82,11 +82,11 @@ void chunk_nodes_ask_space(struct chunk_nodes *nodes, struct chunk_cluster *clus
 		if (node->state != DECIDE_UP)
 			continue;
 		buf_clear(&answer);
-		bool told = chunk_cluster_ask(cluster, node->id, &r, &answer, NULL) == 0 &&
-			    chunk_space_decode(buf_slice(&answer), &space);
-		node->free_bytes = told ? space.free_bytes : 0;
+		bool reported = chunk_cluster_ask(cluster, node->id, &r, &answer, NULL) == 0 &&
+				chunk_space_decode(buf_slice(&answer), &space);
+		node->free_bytes = reported ? space.free_bytes : 0;
 		node->room_bytes =
-			told ? space.free_bytes + space.chunk_bytes + space.trash_bytes : 0;
+			reported ? space.free_bytes + space.chunk_bytes + space.trash_bytes : 0;
 	}
 	buf_done(&answer);
 }

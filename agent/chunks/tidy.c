@@ -129,8 +129,8 @@ static int tidy_batch(struct tidy *t, const struct chunk_id *ids, size_t n, stru
 	for (size_t i = 0; i < n && rc == 0; i++)
 		rc = act(t, &ids[i], tidy_verdict(answers + i * owners, owners), &news, e);
 	free(answers);
-	int told = news_tell(&news, t, ids->volume, rc ? NULL : e);
-	return rc ? rc : told;
+	int report_rc = news_tell(&news, t, ids->volume, rc ? NULL : e);
+	return rc ? rc : report_rc;
 }
 
 /* Appends the chunks of one part to `waiting`, and calls tidy_batch() whenever that is full. */
@@ -287,8 +287,8 @@ static int look_at_page(struct tidy *t, const struct chunk_owner *owner, struct 
 		op->session = c.session;
 		op->number = c.number;
 	}
-	int told = news_tell(&news, t, owner->volume, rc ? NULL : e);
-	return rc ? rc : told;
+	int report_rc = news_tell(&news, t, owner->volume, rc ? NULL : e);
+	return rc ? rc : report_rc;
 }
 
 int tidy_owner(struct tidy *t, const struct chunk_owner *owner, struct err *e)

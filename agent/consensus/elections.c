@@ -201,7 +201,7 @@ raft_id election_changed(const struct loop_options *o, uint32_t group, struct el
 
 	core_group_name(group, name, sizeof name);
 	if (e->role == RAFT_LEADER && role != RAFT_LEADER) {
-		pace_told(o->pace, group, e->term, 0); /* the time without a leader begins now */
+		pace_observe(o->pace, group, e->term, 0); /* the time without a leader begins now */
 		tell_end_of_lead(o, name, e, term);
 	}
 	if (e->role == RAFT_FOLLOWER && role != RAFT_FOLLOWER && role != RAFT_LEADER)

@@ -92,7 +92,7 @@ static void tell(struct loop *l, uint32_t group, const struct raft_message *m, b
 	char name[32], text[200];
 
 	if (log_enabled(LOG_DEBUG, "raft") && group < l->o.groups_n &&
-	    raft_words(&l->told[group], m, sent, text, sizeof text))
+	    raft_words(&l->logged[group], m, sent, text, sizeof text))
 		log_line(LOG_DEBUG, "raft", "%s: %s", core_group_name(group, name, sizeof name),
 			 text);
 }
@@ -204,7 +204,7 @@ static int rejoin_mail(struct loop *l, struct loop_mail *m, struct err *e)
 	int rc = 0;
 
 	if (m->kind == LOOP_TERMS && l->rejoin.asking &&
-	    rejoin_told(&l->rejoin, m->told_peer, buf_slice(&m->terms))) {
+	    rejoin_receive_terms(&l->rejoin, m->terms_peer, buf_slice(&m->terms))) {
 		log_info("raft", "all voters have reported their terms; rejoining");
 		rc = rejoin_stage(&l->rejoin, l->o.wal, e);
 		atomic_store(&l->asking_shown, false);

@@ -117,7 +117,7 @@ void loop_terms(struct loop *l, uint32_t peer, struct slice terms)
 {
 	struct loop_mail *m = loop_mail_new(LOOP_TERMS, 0);
 
-	m->told_peer = peer;
+	m->terms_peer = peer;
 	buf_init(&m->terms, TERMS_BYTES_MAX);
 	buf_append(&m->terms, terms.p, terms.n);
 	loop_post(l, m);

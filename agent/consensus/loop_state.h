@@ -65,7 +65,7 @@ struct loop_mail {
 			uint64_t size_bytes;
 		};
 		struct {
-			uint32_t told_peer;
+			uint32_t terms_peer;
 			struct buf terms;
 		};
 		struct loop_snapshot snapshot;
@@ -93,7 +93,7 @@ struct loop {
 	uint64_t led_ms;  /* when group 0 last had a known leader */
 	unsigned adopted; /* groups whose adopted term is durable */
 	bool founded;
-	struct raft_words_told told[CORE_GROUPS_MAX];
+	struct raft_words_logged logged[CORE_GROUPS_MAX];
 	struct election elections[CORE_GROUPS_MAX];
 	struct handover handovers[CORE_GROUPS_MAX];
 	atomic_uint_fast64_t handing_over; /* loop_handing_over */

@@ -87,7 +87,7 @@ static void advance(struct group_pace *g, uint64_t commit, uint64_t now_ms)
 	g->marks[g->n++] = (struct pace_mark){commit, now_ms};
 }
 
-void pace_told(struct pace *p, uint32_t group, uint64_t term, uint64_t commit)
+void pace_observe(struct pace *p, uint32_t group, uint64_t term, uint64_t commit)
 {
 	struct group_pace *g = &p->groups[group];
 	uint64_t now_ms = clock_mono_ms();

@@ -22,7 +22,7 @@ struct pace *pace_new(uint32_t groups_n);
 void pace_free(struct pace *p);
 
 /* The group's leader in `term` reports its commit index. */
-void pace_told(struct pace *p, uint32_t group, uint64_t term, uint64_t commit);
+void pace_observe(struct pace *p, uint32_t group, uint64_t term, uint64_t commit);
 /* This node knows the commit index itself: it leads, or has the committed entries. */
 void pace_committed(struct pace *p, uint32_t group, uint64_t commit);
 

@@ -79,16 +79,16 @@ static void append_reply(const struct raft_message *m, bool sent, char *text, si
 }
 
 /* Does this acknowledgement have a higher index than the last one? */
-static bool is_news(struct raft_words_told *told, const struct raft_message *m, bool sent)
+static bool is_news(struct raft_words_logged *logged, const struct raft_message *m, bool sent)
 {
-	uint64_t *match = &told->match[(sent ? m->to : m->from) % RAFT_WORDS_PLACES];
+	uint64_t *match = &logged->match[(sent ? m->to : m->from) % RAFT_WORDS_PLACES];
 	bool news = *match != m->match;
 
 	*match = m->match;
 	return news;
 }
 
-bool raft_words(struct raft_words_told *told, const struct raft_message *m, bool sent,
+bool raft_words(struct raft_words_logged *logged, const struct raft_message *m, bool sent,
 		char *ret_text, size_t size)
 {
 	switch (m->kind) {
@@ -106,7 +106,7 @@ bool raft_words(struct raft_words_told *told, const struct raft_message *m, bool
 		append(m, sent, ret_text, size);
 		return true;
 	case RAFT_APPEND_REPLY:
-		if (m->granted && !is_news(told, m, sent))
+		if (m->granted && !is_news(logged, m, sent))
 			return false;
 		append_reply(m, sent, ret_text, size);
 		return true;

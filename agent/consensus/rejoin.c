@@ -30,7 +30,7 @@ static struct rejoin_answer *answer_add(struct rejoin *r, uint32_t id)
 /* The other current voters, as far as known, and what each has answered. */
 struct other_voter {
 	char name[LINK_NAME_MAX];
-	bool told, lost;
+	bool reported, lost;
 };
 
 bool rejoin_awaits(struct rejoin *r, uint32_t id)
@@ -72,8 +72,8 @@ static void note_voter(struct rejoin *r, uint32_t id, const char *name, struct o
 		memcpy(o->name, name, sizeof o->name);
 	else
 		snprintf(o->name, sizeof o->name, "node %u", id);
-	o->told = a && a->told;
-	o->lost = a && !a->told && a->lost;
+	o->reported = a && a->reported;
+	o->lost = a && !a->reported && a->lost;
 }
 
 static bool is_in(const struct member_row *rows, size_t n, uint32_t id)
@@ -116,21 +116,21 @@ static bool is_voter(const struct rejoin *r)
 	return member_list_find(r->members, r->conf->id, &row) && row.role == MEMBER_VOTER;
 }
 
-static bool all_told(struct rejoin *r)
+static bool all_reported(struct rejoin *r)
 {
 	struct other_voter others[2 * CONF_NODES_MAX];
-	unsigned n, told = 0, lost = 0, missing = 0;
+	unsigned n, reported = 0, lost = 0, missing = 0;
 
 	/* No memory: the voters are asked again soon. */
 	if (!other_voters(r, others, &n))
 		return false;
 	unsigned voters = n + is_voter(r);
 	for (unsigned i = 0; i < n; i++) {
-		told += others[i].told;
+		reported += others[i].reported;
 		lost += others[i].lost;
-		missing += !others[i].told && !others[i].lost;
+		missing += !others[i].reported && !others[i].lost;
 	}
-	return missing == 0 && (lost == 0 || told > voters / 2);
+	return missing == 0 && (lost == 0 || reported > voters / 2);
 }
 
 int rejoin_init(struct rejoin *r, const struct agent_conf *conf, const struct disk *disk,
@@ -149,7 +149,7 @@ int rejoin_init(struct rejoin *r, const struct agent_conf *conf, const struct di
 		return rc;
 	/* In a cluster of one there is no other node that could have its vote. `rejoining &&
 	 * blank`: the node crashed when the adopted terms were durable in only some groups. */
-	if ((empty || (rejoining && blank)) && !all_told(r)) {
+	if ((empty || (rejoining && blank)) && !all_reported(r)) {
 		r->asking = true;
 		r->abstaining = true;
 		return flag_file_make(conf, disk, "rejoining", e);
@@ -210,16 +210,16 @@ void rejoin_learn(struct member_list *r, struct slice terms)
 		member_list_take(r, &rd);
 }
 
-bool rejoin_told(struct rejoin *r, uint32_t peer, struct slice terms)
+bool rejoin_receive_terms(struct rejoin *r, uint32_t peer, struct slice terms)
 {
 	struct rd rd = rd_of(terms);
-	uint64_t told[CORE_GROUPS_MAX];
+	uint64_t reported[CORE_GROUPS_MAX];
 	uint64_t n = rd_count(&rd, 1);
 
 	if (n != r->groups_n && n != 0)
 		return false;
 	for (uint32_t i = 0; i < n; i++)
-		told[i] = rd_varint(&rd);
+		reported[i] = rd_varint(&rd);
 	struct rejoin_answer said = {0};
 	if (!rd_ok(&rd) || (rd_left(&rd) > 0 && !member_list_take(r->members, &rd)) ||
 	    (rd_left(&rd) > 0 && !take_voters(&rd, &said)))
@@ -230,13 +230,13 @@ bool rejoin_told(struct rejoin *r, uint32_t peer, struct slice terms)
 	a->voters_n = said.voters_n;
 	memcpy(a->voters, said.voters, sizeof a->voters);
 	await_anew(r);
-	a->told |= n > 0;
+	a->reported |= n > 0;
 	a->lost = n == 0;
 	if (n == 0)
 		MARK(rejoin_of_two_at_once);
 	for (uint32_t g = 0; g < n; g++)
-		r->terms[g] = told[g] > r->terms[g] ? told[g] : r->terms[g];
-	return all_told(r);
+		r->terms[g] = reported[g] > r->terms[g] ? reported[g] : r->terms[g];
+	return all_reported(r);
 }
 
 /* Lists the other voters without an answer: those that have lost their data (`lost`), or the
@@ -251,7 +251,7 @@ static size_t put_names(struct rejoin *r, bool lost, char *ret_text, size_t size
 	if (!other_voters(r, others, &others_n))
 		return 0;
 	for (unsigned i = 0; i < others_n && n < size; i++) {
-		if (!others[i].told && others[i].lost == lost)
+		if (!others[i].reported && others[i].lost == lost)
 			n += (size_t)snprintf(ret_text + n, size - n, "%s%s", n ? ", " : "",
 					      others[i].name);
 	}

@@ -59,8 +59,8 @@ struct rejoin {
 	unsigned answers_n;
 	struct rejoin_answer {
 		uint32_t id;
-		bool told; /* it reported its terms */
-		bool lost; /* it has lost its data too */
+		bool reported; /* it reported its terms */
+		bool lost;     /* it has lost its data too */
 		unsigned voters_n;
 		uint32_t voters[REJOIN_VOTERS_MAX]; /* voters of any group, from its last answer */
 	} answers[CONF_NODES_MAX];
@@ -75,7 +75,7 @@ int rejoin_init(struct rejoin *r, const struct agent_conf *conf, const struct di
 		struct err *e);
 /* Takes an answer; it has no terms if the sender is asking itself. Returns true when it was the
  * last one missing. Its member list is taken over if it is newer. */
-bool rejoin_told(struct rejoin *r, uint32_t peer, struct slice terms);
+bool rejoin_receive_terms(struct rejoin *r, uint32_t peer, struct slice terms);
 /* For a node that does not need terms: takes only the member list of an answer, if newer. */
 void rejoin_learn(struct member_list *r, struct slice terms);
 /* While asking: is this one of the voters that an answer named? */

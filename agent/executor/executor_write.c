@@ -215,7 +215,7 @@ static bool needs_leader(const struct executor *s, const struct job *job)
 	case SQL_STEP_FIRST:
 		return first_needs_leader(s, job);
 	case SQL_STEP_NEXT: /* a READ COMMITTED read must see the latest commits */
-		return job->sql.flags & SQL_PLAIN &&
+		return job->sql.flags & SQL_NONLOCKING &&
 		       isolation_of(&job->sql) == ISOLATION_READ_COMMITTED;
 	case SQL_STEP_COMMIT: /* a failed COMMIT has no entry to prove leadership */
 		return job->request.status != 0;

@@ -24,7 +24,8 @@
 #define IDLE_S 60
 #define SPARE 64 /* connections that MHD has ended and still counts */
 #define PEM_MAX 65536
-#define FAILURES_TOLD 3 /* failures before a warning: key and certificate change one by one */
+#define FAILURES_BEFORE_WARNING \
+	3 /* failures before a warning: key and certificate change one by one */
 #define REASONS_BYTES 300
 #define OLDER_MAX 4 /* older daemons that still have connections */
 
@@ -274,7 +275,7 @@ static void renew(struct http_server *s)
 		memcpy(s->stamps, stamps, sizeof stamps);
 		s->failures = 0;
 		log_info("http", "reloaded the HTTPS key and certificate");
-	} else if (++s->failures == FAILURES_TOLD) {
+	} else if (++s->failures == FAILURES_BEFORE_WARNING) {
 		log_warn("http", "HTTPS keeps the previous certificate: %s", e.text);
 	}
 }

@@ -31,7 +31,7 @@ struct http_feed {
 	uint64_t next_seq;
 	uint64_t skip_seq, skip_n; /* skip_n changes of entry skip_seq were sent before */
 	uint64_t incarnation;	   /* of the position; 0: not known */
-	uint64_t told_ms;
+	uint64_t sent_ms;
 	bool waits; /* guarded by the server's lock */
 	bool ended;
 	struct buf out;
@@ -131,14 +131,14 @@ static void fill(struct http_feed *f)
 	}
 	/* An id without data is no event, but the client remembers it. So a client that has
 	 * received no changes for long can still resume after the log has been truncated. */
-	if (f->out.len == 0 && now_ms - f->told_ms >= QUIET_MS) {
+	if (f->out.len == 0 && now_ms - f->sent_ms >= QUIET_MS) {
 		buf_printf(&f->out, ": at %" PRIu64 "\n", f->next_seq - 1);
 		if (f->next_seq > f->skip_seq)
 			put_id_after(f, f->next_seq - 1);
 		buf_printf(&f->out, "\n");
 	}
 	if (f->out.len)
-		f->told_ms = now_ms;
+		f->sent_ms = now_ms;
 }
 
 static bool is_ended(const struct http_feed *f)
@@ -192,7 +192,7 @@ void http_feeds_look(struct http_server *s)
 	pthread_mutex_lock(&s->lock);
 	for (struct http_feed *f = s->feeds; f; f = f->next) {
 		if (!f->waits ||
-		    !(stopping || is_ended(f) || now_ms - f->told_ms >= QUIET_MS ||
+		    !(stopping || is_ended(f) || now_ms - f->sent_ms >= QUIET_MS ||
 		      local_applied(s->service, f->scope.group) >= f->next_seq || !is_allowed(f)))
 			continue;
 		f->waits = false;
@@ -444,7 +444,7 @@ void http_feed(struct exchange *x)
 					    .version = f->user.version};
 	buf_init(&f->seen, VISIBILITY_BYTES_MAX);
 	/* So that a comment is sent at once: proxies and browsers wait for the first bytes. */
-	f->told_ms = clock_mono_ms() - QUIET_MS;
+	f->sent_ms = clock_mono_ms() - QUIET_MS;
 	/* A row may be as large as an entry, and its JSON six times as large. */
 	buf_init(&f->out, 256u << 20);
 	if (!prepare(x, f) || change_walk_new(&f->walk, &f->scope, &e)) {

@@ -175,7 +175,7 @@ static double put_node(struct exchange *x, const struct local_health *h, uint32_
 	uint32_t id = h->nodes[i].id;
 	bool up = h->nodes[i].up, missing = !up && !h->nodes[i].replica;
 	struct neighbour m = {0};
-	bool told = up && local_member(x->server->service, id, &m);
+	bool reported = up && local_member(x->server->service, id, &m);
 
 	buf_printf(b, "<tr%s><td><i class=%s></i>", up ? "" : " class=off",
 		   missing				      ? "bad"
@@ -187,7 +187,7 @@ static double put_node(struct exchange *x, const struct local_health *h, uint32_
 		buf_printf(b, "<td>down");
 	else
 		put_role(b, h, i);
-	if (!told) {
+	if (!reported) {
 		buf_printf(b, "<td>–<td>–<td>–");
 		return 0;
 	}

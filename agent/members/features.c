@@ -68,10 +68,10 @@ struct features {
 	atomic_bool mixed_libraries;
 	struct sqlite_versions *sqlite;
 	/* For each row of the member list: what was logged last, and when it may be repeated. */
-	struct told {
+	struct logged {
 		enum announcement_verdict verdict;
 		uint64_t again_ms;
-	} told[CONF_NODES_MAX];
+	} logged[CONF_NODES_MAX];
 	pthread_mutex_t lock; /* guards the fields below */
 	char waits_for[FEATURES_WAITS_MAX];
 	struct announced_fitness fitness;
@@ -295,7 +295,7 @@ struct announced_fitness features_fitness_of(struct features *f, uint32_t id)
 }
 
 static void judge_peer(struct features *f, const struct member_row *row, unsigned standing,
-		       uint64_t now_ms, struct told *told)
+		       uint64_t now_ms, struct logged *logged)
 {
 	static const enum problem_kind kinds[] = {
 		[ANNOUNCED_SELF_OLD] = PROBLEM_INCOMPATIBLE,
@@ -314,9 +314,9 @@ static void judge_peer(struct features *f, const struct member_row *row, unsigne
 		return;
 	problem_found(f->o.problems, kinds[v], v == ANNOUNCED_SELF_OLD ? 0 : row->id, HOLDS_MS,
 		      remedy, "%s", detail);
-	if (v == ANNOUNCED_MIXED || (v == told->verdict && now_ms < told->again_ms))
+	if (v == ANNOUNCED_MIXED || (v == logged->verdict && now_ms < logged->again_ms))
 		return;
-	*told = (struct told){v, now_ms + TELL_MS};
+	*logged = (struct logged){v, now_ms + TELL_MS};
 	log_warn("members", "%s; %s", detail, remedy);
 }
 
@@ -337,7 +337,7 @@ static void judge_peers(struct features *f, uint64_t now_ms)
 
 		mixed |= has_other_libraries(f, &last);
 		if (peers_standing(f->peers, rows[i].id, &standing))
-			judge_peer(f, &rows[i], standing, now_ms, &f->told[i % CONF_NODES_MAX]);
+			judge_peer(f, &rows[i], standing, now_ms, &f->logged[i % CONF_NODES_MAX]);
 	}
 	atomic_store(&f->mixed_libraries, mixed);
 	free(rows);

@@ -61,9 +61,9 @@ static void tell_refused(struct lane *lane, const struct err *why)
 	uint64_t now_ms = clock_mono_ms();
 
 	if (why->code != ERR_AUTH || lane->purpose != LINK_FAST ||
-	    (lane->peer->told_ms != 0 && now_ms < lane->peer->told_ms + TELL_REFUSED_MS))
+	    (lane->peer->logged_ms != 0 && now_ms < lane->peer->logged_ms + TELL_REFUSED_MS))
 		return;
-	lane->peer->told_ms = now_ms;
+	lane->peer->logged_ms = now_ms;
 	log_warn("net",
 		 "%s (%s) rejected this node: %s; if this node was removed from the cluster, stop "
 		 "it; otherwise compare the members' keys (drover member list)",

@@ -42,7 +42,7 @@ struct peers_events {
 	/* A peer asks for this node's terms: writes the answer to *b, as PEER_TERMS_TELL's body.
 	 * false: this node cannot answer. */
 	bool (*terms)(void *ctx, struct buf *b);
-	void (*told)(void *ctx, uint32_t peer, struct slice terms);
+	void (*terms_reported)(void *ctx, uint32_t peer, struct slice terms);
 	void (*down)(void *ctx, uint32_t peer);
 	/* A frame PEER_SNAPSHOT_*; its body is valid only during the call. */
 	void (*snapshot)(void *ctx, uint32_t peer, uint8_t type, struct slice body);

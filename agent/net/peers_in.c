@@ -145,7 +145,7 @@ static void in_frame(void *ctx, struct link *l, uint8_t type, struct slice body)
 		take_pong(p, from, body);
 		break;
 	case PEER_TERMS_TELL:
-		p->ev.told(p->ev.ctx, from, body);
+		p->ev.terms_reported(p->ev.ctx, from, body);
 		break;
 	case PEER_SNAPSHOT_OFFER:
 	case PEER_SNAPSHOT_ASK:

@@ -27,7 +27,7 @@ struct net_peer {
 	struct peers *all;
 	struct conf_node node; /* never changes: a new address makes a new peer */
 	struct lane fast, bulk;
-	uint64_t told_ms; /* last log line about its refusal; fast lane's callbacks only */
+	uint64_t logged_ms; /* last log line about its refusal; fast lane's callbacks only */
 	bool gone;
 	unsigned dials;
 	unsigned links; /* dialed links whose `closed` callback has not returned yet */

@@ -272,10 +272,10 @@ static int by_time(const void *a, const void *b)
 static void look_at_clock(struct service *svc)
 {
 	struct neighbour list[NEIGHBOURS_MAX];
-	size_t told = neighbours_list(svc->neighbours, list), clocks_n = 1;
+	size_t neighbours_n = neighbours_list(svc->neighbours, list), clocks_n = 1;
 	int64_t clocks[NEIGHBOURS_MAX + 1] = {0}; /* offsets from this clock; [0] is itself */
 
-	for (size_t i = 0; i < told; i++) {
+	for (size_t i = 0; i < neighbours_n; i++) {
 		if (list[i].unsure_us < CLOCK_US / 2)
 			clocks[clocks_n++] = list[i].clock_ahead_us;
 	}
@@ -345,7 +345,7 @@ static void look_at_certificates(struct checkup *c)
 static void look_at_incarnations(struct service *svc)
 {
 	struct neighbour list[NEIGHBOURS_MAX];
-	size_t told = neighbours_list(svc->neighbours, list), rows_n;
+	size_t neighbours_n = neighbours_list(svc->neighbours, list), rows_n;
 	unsigned voters = 0, foreign = 0;
 	struct member_row *rows;
 	uint64_t theirs = 0;
@@ -357,7 +357,7 @@ static void look_at_incarnations(struct service *svc)
 		if (rows[i].role != MEMBER_VOTER)
 			continue;
 		voters++;
-		for (size_t k = 0; k < told; k++) {
+		for (size_t k = 0; k < neighbours_n; k++) {
 			if (list[k].id == rows[i].id && list[k].foreign) {
 				foreign++;
 				theirs = list[k].foreign;
@@ -379,7 +379,7 @@ static void listen_to_source(struct service *svc)
 	for (uint32_t g = 0; g < svc->groups_n && state.source_id; g++) {
 		struct replica_group at;
 		replica_group(svc->replica, g, &at);
-		pace_told(svc->pace, g, at.term, at.source_seq);
+		pace_observe(svc->pace, g, at.term, at.source_seq);
 	}
 }
 

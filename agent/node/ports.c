@@ -23,7 +23,7 @@ static void on_receive(void *ctx, struct message *take_message)
 	const struct raft_message *m = &take_message->raft;
 
 	if (m->kind == RAFT_APPEND && take_message->group < n->service.groups_n)
-		pace_told(n->service.pace, take_message->group, m->term, m->commit);
+		pace_observe(n->service.pace, take_message->group, m->term, m->commit);
 	loop_receive(n->service.loop, take_message);
 }
 
@@ -48,7 +48,7 @@ static bool on_terms(void *ctx, struct buf *b)
 	return true;
 }
 
-static void on_told(void *ctx, uint32_t peer, struct slice terms)
+static void on_terms_reported(void *ctx, uint32_t peer, struct slice terms)
 {
 	struct node *n = ctx;
 
@@ -84,7 +84,7 @@ void ports_of_peers(struct node *n, struct peers_events *ret_events)
 {
 	*ret_events = (struct peers_events){.receive = on_receive,
 					    .terms = on_terms,
-					    .told = on_told,
+					    .terms_reported = on_terms_reported,
 					    .down = on_down,
 					    .snapshot = on_snapshot,
 					    .announce = on_announce,

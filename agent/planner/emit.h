@@ -18,11 +18,11 @@ struct plan_columns {
 	struct select *select; /* the SELECT with these columns; NULL if not a single SELECT */
 };
 
-/* Which functions expressions may be written with (plain.c). */
-enum plain {
-	PLAIN_NONE,	/* ours, as functions.h has them */
-	PLAIN_SQLITE,	/* SQLite's own only: for what is stored */
-	PLAIN_RELEASED, /* also those of 0.1.0, which some nodes still run */
+/* Which functions expressions may be written with (portable.c). */
+enum function_limit {
+	FUNCTION_LIMIT_NONE,	 /* ours, as functions.h has them */
+	FUNCTION_LIMIT_SQLITE,	 /* SQLite's own only: for what is stored */
+	FUNCTION_LIMIT_RELEASED, /* also those of 0.1.0, which some nodes still run */
 };
 
 struct emit {
@@ -66,7 +66,7 @@ struct emit {
 	bool in_rule;	       /* in a generated column or check */
 	bool uncorrected;      /* in_rule, and the table is not my_table.corrected */
 	bool unrevised;	       /* in a generated column or check from before feature level 4 */
-	enum plain plain;
+	enum function_limit function_limit;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;
 	/* In a BEFORE INSERT trigger that runs after its row was written: queries of the table must
@@ -119,7 +119,7 @@ static inline bool emit_has_mode(const struct emit *m, enum my_mode mode)
  */
 static inline bool emit_is_legacy(const struct emit *m)
 {
-	return !m->c->session->format_2 || m->plain;
+	return !m->c->session->format_2 || m->function_limit;
 }
 
 /* May results be corrected that release 0.3.0 got wrong? Its SQL functions never change, because

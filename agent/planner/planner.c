@@ -217,7 +217,7 @@ static void suit_release(struct emit *m)
 	d->lifts = 0;
 	d->ids = IDS_GUESSED;
 	d->schema = 0;
-	if (m->plain && finish_calls_ours(d))
+	if (m->function_limit && finish_calls_ours(d))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'this statement while there "
 			  "are nodes of an older version': upgrade them");
@@ -276,17 +276,17 @@ static void query_effects(struct emit *m, const struct ast *x)
 {
 	bool tallies = m->d->info == INFO_TALLIED && x->kind == AST_INSERT;
 	bool generated = m->d->offers_ids;
-	bool told = m->d->gives_id && m->c->session->applications &&
-		    (generated || x->kind != AST_INSERT);
+	bool reports_id = m->d->gives_id && m->c->session->applications &&
+			  (generated || x->kind != AST_INSERT);
 
-	if (!(m->warns || tallies || told || generated) || !m->d->statements_n ||
+	if (!(m->warns || tallies || reports_id || generated) || !m->d->statements_n ||
 	    !(is_on_rows(x) || x->kind == AST_SET))
 		return;
 	emit_put(m, "SELECT my_warned()");
 	emit_put(m, tallies ? ",my_tally(0),my_tally(1),my_tally(2)" : "");
-	if (told || generated)
+	if (reports_id || generated)
 		emit_printf(m, ",ifnull(%s,%s)", generated ? "my_id()" : "NULL",
-			    told ? "my_last_id()" : "NULL");
+			    reports_id ? "my_last_id()" : "NULL");
 	emit_end_statement(m);
 	m->d->warned = m->d->statements_n;
 }
@@ -346,7 +346,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (m->c->session->effects)
 		for (unsigned i = 0; assigns && i < d->descriptors_n; i++)
 			d->descriptors[i].traits |= TRAIT_EFFECTS;
-	else if (!m->plain)
+	else if (!m->function_limit)
 		query_effects(m, x);
 	if (assigns)
 		assigned_end(m);
@@ -458,7 +458,7 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 		d->params_n = params_n;
 		safe_updates_apply(&m, x);
 		if (!s->functions && !(s->reads_here && ast_is_query(x)))
-			m.plain = PLAIN_RELEASED;
+			m.function_limit = FUNCTION_LIMIT_RELEASED;
 		if (is_on_rows(x))
 			lift_statement(&m, x);
 		rc = run(&m, p, x);

@@ -61,7 +61,7 @@ void raft_peer_begin(const struct raft *r, struct raft_peer *p, uint64_t now_ms)
 	p->lease_until_ms = 0;
 	p->heard_ms = now_ms;
 	p->progress_ms = now_ms;
-	p->commit_told = 0;
+	p->commit_sent = 0;
 	p->heartbeat_due = false;
 	p->reading = (struct raft_remote_read){0};
 	p->reading_later = (struct raft_remote_read){0};
@@ -221,7 +221,7 @@ static struct raft_message *add_append(const struct raft *r, struct raft_peer *p
 	if (raft_runs_term(&r->log, prev, &m->prev_term))
 		m->prev_index = prev;
 	m->commit = r->commit;
-	p->commit_told = r->commit;
+	p->commit_sent = r->commit;
 	return m;
 }
 
@@ -303,6 +303,6 @@ void raft_peer_send(const struct raft *r, struct raft_peer *p, struct raft_updat
 	}
 	if (may_send_entries(r, p))
 		send_entries(r, p, up);
-	if (p->state == RAFT_PEER_PIPELINE && p->match == r->log.last && p->commit_told < r->commit)
+	if (p->state == RAFT_PEER_PIPELINE && p->match == r->log.last && p->commit_sent < r->commit)
 		add_append(r, p, up, p->match); /* round 0: needs no answer */
 }

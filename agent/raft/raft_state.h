@@ -56,7 +56,7 @@ struct raft_peer {
 	uint64_t lease_until_ms; /* the latest that it has granted */
 	uint64_t heard_ms;
 	uint64_t progress_ms; /* when match rose, or the first unanswered append left */
-	uint64_t commit_told;
+	uint64_t commit_sent;
 	struct raft_inflight inflight[RAFT_INFLIGHT_MAX]; /* ring */
 	unsigned inflight_head;
 	unsigned inflight_n;

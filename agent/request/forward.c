@@ -222,10 +222,10 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 	}
 	if (answer->status == 0)
 		service_saw(job->service, answer->group, answer->index);
-	struct sql_answer told = *answer;
-	job_put_position(job, &told);
+	struct sql_answer positioned = *answer;
+	job_put_position(job, &positioned);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
-	sql_answer_encode(&b, &told);
+	sql_answer_encode(&b, &positioned);
 	if (buf_ok(&b) && (done ? changes_lookups(job, answer) : outdated_by_namespace(answer)))
 		job_reply_when_applied(job, buf_slice(&b), answer->group, answer->index);
 	else if (buf_ok(&b))

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static bool told_lately(struct service *svc, uint32_t id, struct neighbour *ret_member)
+static bool reported_recently(struct service *svc, uint32_t id, struct neighbour *ret_member)
 {
 	struct neighbour others[NEIGHBOURS_MAX];
 	size_t others_n = neighbours_list(svc->neighbours, others);
@@ -24,7 +24,7 @@ static bool told_lately(struct service *svc, uint32_t id, struct neighbour *ret_
 
 void local_health(struct service *svc, struct local_health *h)
 {
-	struct neighbour told;
+	struct neighbour reported;
 	struct member_row *rows;
 	size_t rows_n;
 
@@ -44,7 +44,7 @@ void local_health(struct service *svc, struct local_health *h)
 		bool replica = rows[i].role == MEMBER_REPLICA;
 		/* A replica is linked only to its source, but also polls the other members. */
 		bool up = rows[i].id == svc->conf->id || peers_up(svc->peers, rows[i].id) ||
-			  (svc->replica && told_lately(svc, rows[i].id, &told));
+			  (svc->replica && reported_recently(svc, rows[i].id, &reported));
 		h->nodes[h->nodes_n].id = rows[i].id;
 		h->nodes[h->nodes_n].up = up;
 		h->nodes[h->nodes_n].replica = replica;
@@ -59,7 +59,7 @@ bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member
 	struct buf b;
 
 	if (id != svc->conf->id)
-		return told_lately(svc, id, ret_member);
+		return reported_recently(svc, id, ret_member);
 	buf_init(&b, 4u << 20);
 	status_json(svc, STATUS_ALL, &b);
 	json_t *own = json_loadb((const char *)b.data, b.len, 0, NULL);

@@ -281,7 +281,7 @@ void snapshot_sink_accept(struct snapshot_sink *s, uint64_t index)
 		s->o.min_index = index;
 }
 
-void snapshot_sink_told(struct snapshot_sink *s, struct slice body, uint64_t now_ms)
+void snapshot_sink_receive(struct snapshot_sink *s, struct slice body, uint64_t now_ms)
 {
 	struct snapshot_answer a;
 	struct err e = {0};

@@ -13,7 +13,7 @@
  * source is told and makes another. The state becomes SINK_FAILED, with the reason, if the second
  * copy is bad too, or if the disk is full, lacks space for the rest, or fails.
  *
- * Threads: one caller at a time; only disk operations block. snapshot_sink_step and _told call
+ * Threads: one caller at a time; only disk operations block. snapshot_sink_step and _receive call
  * `send`.
  */
 #ifndef DROVER_AGENT_SNAPSHOT_SINK_H
@@ -63,7 +63,7 @@ void snapshot_sink_free(struct snapshot_sink *s);
 void snapshot_sink_accept(struct snapshot_sink *s, uint64_t index);
 
 /* Takes an answer. One for another group, copy or file is ignored. */
-void snapshot_sink_told(struct snapshot_sink *s, struct slice body, uint64_t now_ms);
+void snapshot_sink_receive(struct snapshot_sink *s, struct slice body, uint64_t now_ms);
 /* Sends and repeats requests; returns the next deadline in monotonic ms. */
 uint64_t snapshot_sink_step(struct snapshot_sink *s, uint64_t now_ms);
 

@@ -243,7 +243,7 @@ static void on_frame(struct snapshots *s, const struct snapshots_mail *m, uint64
 		return;
 	}
 	if (m->type == PEER_SNAPSHOT_TELL) {
-		fetches_told(s, m->peer, buf_slice(&m->body), now);
+		fetches_receive(s, m->peer, buf_slice(&m->body), now);
 		return;
 	}
 	struct rd r = rd_of(buf_slice(&m->body));

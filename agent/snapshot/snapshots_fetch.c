@@ -73,7 +73,7 @@ void fetch_offered(struct snapshots *s, uint32_t group, uint32_t from, uint64_t 
 		 core_group_name(group, name, sizeof name), from);
 }
 
-void fetches_told(struct snapshots *s, uint32_t from, struct slice body, uint64_t now_ms)
+void fetches_receive(struct snapshots *s, uint32_t from, struct slice body, uint64_t now_ms)
 {
 	struct snapshot_answer a;
 	struct err e;
@@ -84,7 +84,7 @@ void fetches_told(struct snapshots *s, uint32_t from, struct slice body, uint64_
 	if (f->state != FETCHING || f->from != from)
 		return;
 	f->heard_ms = now_ms;
-	snapshot_sink_told(f->sink, body, now_ms);
+	snapshot_sink_receive(f->sink, body, now_ms);
 }
 
 /* The snapshot is complete and verified: asks the core whether it is wanted. */

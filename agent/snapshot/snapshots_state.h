@@ -81,7 +81,7 @@ struct snapshots {
 /* snapshots_fetch.c */
 void fetch_offered(struct snapshots *s, uint32_t group, uint32_t from, uint64_t term,
 		   uint64_t min_index, uint64_t now_ms);
-void fetches_told(struct snapshots *s, uint32_t from, struct slice body, uint64_t now_ms);
+void fetches_receive(struct snapshots *s, uint32_t from, struct slice body, uint64_t now_ms);
 void fetch_taken(struct snapshots *s, uint32_t group, bool wanted, bool have);
 void fetch_installed(struct snapshots *s, uint32_t group, uint64_t index);
 void fetches_step(struct snapshots *s, uint64_t now_ms);

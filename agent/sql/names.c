@@ -31,9 +31,9 @@ struct name_scanner {
 	struct err *e;
 };
 
-bool names_may_change(struct slice sql, bool plain)
+bool names_may_change(struct slice sql, bool unqualified)
 {
-	return (!plain && memchr(sql.p, '.', sql.n)) || memchr(sql.p, '@', sql.n) ||
+	return (!unqualified && memchr(sql.p, '.', sql.n)) || memchr(sql.p, '@', sql.n) ||
 	       (token_is_word(token_peek(sql, 0), "CREATE") && token_occurs(sql, "( TYPE ="));
 }
 

@@ -19,8 +19,9 @@
 
 typedef bool names_is_namespace(void *ctx, struct slice name);
 
-/* A cheap check: false if there is certainly nothing to rewrite. plain: no namespace is named. */
-bool names_may_change(struct slice sql, bool plain);
+/* A cheap check: false if there is certainly nothing to rewrite. `unqualified`: no namespace is
+ * named. */
+bool names_may_change(struct slice sql, bool unqualified);
 
 /* Appends the rewritten statement to *out. namespace: in: empty, or where the previous statements
  * run; out: the one that this statement names. any: tables with an @ in their names may be used.

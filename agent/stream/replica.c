@@ -230,7 +230,7 @@ static void frame(struct replica *r, struct replica_mail *m, uint64_t now_ms)
 		return;
 	case STREAM_SNAPSHOT_TELL:
 		r->received_bytes += m->n;
-		replica_snapshot_told(r, body, now_ms);
+		replica_snapshot_receive(r, body, now_ms);
 		break;
 	default:
 		rc = err_set(&e, ERR_PROTOCOL, "received a frame of unknown kind %u", m->type);

@@ -40,7 +40,7 @@ void replica_gone(struct replica *r, const struct stream_gone *g)
 	f->heard_ms = clock_mono_ms();
 	if (f->sink || f->install_id)
 		return;
-	replica_told(f, g->committed, 0, f->leader);
+	replica_note_progress(f, g->committed, 0, f->leader);
 	f->gone_first = g->first_index > f->next ? g->first_index : f->next + 1;
 }
 
@@ -91,12 +91,12 @@ void replica_snapshot_cancel(struct replica *r, uint32_t group)
 	f->gone_first = 0;
 }
 
-void replica_snapshot_told(struct replica *r, struct slice body, uint64_t now_ms)
+void replica_snapshot_receive(struct replica *r, struct slice body, uint64_t now_ms)
 {
 	/* Each sink ignores answers for others. */
 	for (uint32_t g = 0; g < r->o.groups_n; g++) {
 		if (r->groups[g].sink)
-			snapshot_sink_told(r->groups[g].sink, body, now_ms);
+			snapshot_sink_receive(r->groups[g].sink, body, now_ms);
 	}
 }
 

@@ -126,14 +126,14 @@ uint32_t replica_source_id(const struct replica *r);
 int replica_take_batch(struct replica *r, struct slice body, struct err *e);
 bool replica_has_room(struct replica *r);
 void replica_look_applied(struct replica *r, uint32_t group, uint64_t now_ms);
-void replica_told(struct follow *f, uint64_t committed, uint64_t term, uint32_t leader);
+void replica_note_progress(struct follow *f, uint64_t committed, uint64_t term, uint32_t leader);
 double replica_lag_ms(const struct follow *f, uint64_t applied);
 
 /* replica_snapshot.c */
 void replica_gone(struct replica *r, const struct stream_gone *g);
 /* Entries arrived after all, so no snapshot is needed. */
 void replica_snapshot_cancel(struct replica *r, uint32_t group);
-void replica_snapshot_told(struct replica *r, struct slice body, uint64_t now_ms);
+void replica_snapshot_receive(struct replica *r, struct slice body, uint64_t now_ms);
 /* Returns the next deadline in monotonic ms. */
 uint64_t replica_snapshot_step(struct replica *r, uint32_t group, uint64_t now_ms);
 void replica_snapshot_persisted(struct replica *r, uint32_t group, uint64_t persist_id);

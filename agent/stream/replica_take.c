@@ -18,7 +18,7 @@ bool replica_has_room(struct replica *r)
 	return wal_room(r->o.wal) && wal_staged_bytes(r->o.wal) < STAGED_MAX;
 }
 
-void replica_told(struct follow *f, uint64_t committed, uint64_t term, uint32_t leader)
+void replica_note_progress(struct follow *f, uint64_t committed, uint64_t term, uint32_t leader)
 {
 	/* A source that is behind reports an older leader. */
 	if (term >= f->term)
@@ -227,7 +227,7 @@ int replica_take_batch(struct replica *r, struct slice body, struct err *e)
 		return rc;
 	r->received_bytes += body.n;
 	r->raw_bytes += b.raw_size;
-	replica_told(f, b.committed, b.term, b.leader);
+	replica_note_progress(f, b.committed, b.term, b.leader);
 	if (b.first != f->next) {
 		static struct log_limit limit;
 		uint64_t left_out;

@@ -420,14 +420,14 @@ static uint32_t try_ms(const struct caller *k)
 bool caller_give_up(struct caller *k)
 {
 	struct client *c = k->client;
-	bool told = false;
+	bool notified = false;
 
 	for (unsigned i = 0; c && atomic_load(&k->busy) && i < atomic_load(&c->nodes_n); i++) {
 		struct rpc_conn *conn = atomic_load(&c->nodes[i].conns[k->slot]);
 		if (conn)
-			told |= rpc_give_up(conn, request_done, k);
+			notified |= rpc_give_up(conn, request_done, k);
 	}
-	return told;
+	return notified;
 }
 
 static int send_to(struct caller *k, struct rpc_conn *conn, struct err *e)

@@ -305,7 +305,7 @@ static bool take_frames(struct link *l)
 {
 	struct slice body;
 	struct err e = {0};
-	uint64_t frames = 0, told = 0;
+	uint64_t frames = 0, delivered = 0;
 	uint8_t type;
 	int rc = 0;
 
@@ -317,7 +317,7 @@ static bool take_frames(struct link *l)
 			frame_blob = frame_in_blob(&l->in);
 			l->ev.frame(l->ev.ctx, l, type, body);
 			frame_blob = NULL;
-			if (++told % FRAMES_BETWEEN_RELEASES == 0) {
+			if (++delivered % FRAMES_BETWEEN_RELEASES == 0) {
 				link_release();
 				link_hold();
 			}
@@ -327,7 +327,7 @@ static bool take_frames(struct link *l)
 		}
 	}
 	atomic_fetch_add_explicit(&l->received_frames, frames, memory_order_relaxed);
-	if (told > 0 && l->ev.batch_end)
+	if (delivered > 0 && l->ev.batch_end)
 		l->ev.batch_end(l->ev.ctx, l);
 	if (rc == 0 && is_open(l) && l->ev.partial && frame_in_is_partial(&l->in))
 		l->ev.partial(l->ev.ctx, l);

@@ -11,7 +11,7 @@
 #define TICKS_TO_HEARTBEAT 2
 #define OUT_SLACK_BYTES (4u << 20) /* above the queue's limit: frame heads, RPC's reserve */
 #define OUT_IDLE_KEEP_BYTES 4096
-#define REFUSED_TOLD_MS 2000
+#define REFUSED_LOG_INTERVAL_MS 2000
 
 int link_new(struct hub *h, bool accepted, struct link **ret_link, struct err *e)
 {
@@ -210,7 +210,7 @@ static void tell_refused(const struct link *l)
 	uint64_t left_out;
 
 	if ((l->why.code == ERR_AUTH || l->why.code == ERR_PROTOCOL) &&
-	    log_allowed_every(&limit, REFUSED_TOLD_MS, &left_out))
+	    log_allowed_every(&limit, REFUSED_LOG_INTERVAL_MS, &left_out))
 		log_warn("net", "refused a connection from %s (%llu similar suppressed)",
 			 l->why.text, (unsigned long long)left_out);
 }

@@ -32,7 +32,7 @@ static inline uint32_t isolation_flags(enum isolation level)
 
 /* A step's sql_request.context. */
 struct isolation_context {
-	uint64_t snapshot; /* SQL_PLAIN: the namespace's newest entry in the snapshot */
+	uint64_t snapshot; /* SQL_NONLOCKING: the namespace's newest entry in the snapshot */
 	uint64_t records;  /* how many of the transaction's records the snapshot has been given */
 	/* To the leader: the read log from byte `offset` on. To a snapshot: isolation_rows.rows. */
 	uint64_t offset;
@@ -55,7 +55,7 @@ uint64_t isolation_hash(struct slice results);
 void isolation_read_put(struct buf *b, const struct isolation_read *r);
 bool isolation_read_get(struct rd *rd, struct isolation_read *ret_read);
 
-/* The leader's results for a SQL_PLAIN step that needs the snapshot. */
+/* The leader's results for a SQL_NONLOCKING step that needs the snapshot. */
 struct isolation_rows {
 	struct slice rows; /* encoded statements that put the transaction's rows into it */
 	uint64_t records;  /* how many records it has then */

@@ -65,7 +65,7 @@ enum sql_flag {
 #define SQL_SNAPSHOT                                                                         \
 	8192u /* a step of a read-only snapshot, which any node can hold; with SQL_LOCK, its \
 		 transaction holds locks */
-#define SQL_PLAIN 16384u       /* a step that reads without locks, as its level prescribes */
+#define SQL_NONLOCKING 16384u  /* a step that reads without locks, as its level prescribes */
 #define SQL_CONTEXT 32768u     /* `context` is present */
 #define SQL_ISOLATION_SHIFT 16 /* two bits: an enum isolation */
 /* With SQL_LOCK: it also applies to subqueries in conditions, and to the queries in a write. */

@@ -39,7 +39,7 @@ struct rpc_pending *conn_ask(struct rpc_conn *c, struct rpc_pending *due, uint64
 	return late;
 }
 
-struct rpc_pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f)
+struct rpc_pending *conn_handle_ask_reply(struct rpc_conn *c, const struct rpc_reply_frame *f)
 {
 	struct rpc_pending *p = pending_take(&c->table, f->id & ~RPC_ASKS);
 	uint64_t now_us = clock_mono_us();

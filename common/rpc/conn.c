@@ -197,8 +197,8 @@ static void on_opened(void *ctx, struct link *l)
 		return;
 	link_kick(l);
 	finish_all(c, refused, ERR_BUSY, "the connection's queue is full");
-	if (c->told)
-		c->told(c->told_ctx, c, true, NULL);
+	if (c->on_state)
+		c->on_state(c->on_state_ctx, c, true, NULL);
 }
 
 static void on_reply(struct rpc_conn *c, struct slice frame)
@@ -215,7 +215,7 @@ static void on_reply(struct rpc_conn *c, struct slice frame)
 	}
 	pthread_mutex_lock(&c->lock);
 	if (f.id & RPC_ASKS) {
-		struct rpc_pending *late = conn_told(c, &f);
+		struct rpc_pending *late = conn_handle_ask_reply(c, &f);
 		pthread_mutex_unlock(&c->lock);
 		finish_all(c, late, ERR_TIMEOUT, "no response in time");
 		return;
@@ -272,8 +272,8 @@ static void on_closed(void *ctx, struct link *l, const struct err *why)
 
 	finish_all(c, sent, ERR_CLOSED, why->text);
 	finish_all(c, unsent, ERR_UNREACHABLE, why->text);
-	if (tell && c->told)
-		c->told(c->told_ctx, c, false, why);
+	if (tell && c->on_state)
+		c->on_state(c->on_state_ctx, c, false, why);
 
 	pthread_mutex_lock(&c->lock);
 	c->linked = false;
@@ -309,8 +309,8 @@ int rpc_conn_new(struct rpc_conn **ret_conn, struct hub *h, const char *address,
 		c->expects = true;
 		c->expect = *expect;
 	}
-	c->told = state;
-	c->told_ctx = ctx;
+	c->on_state = state;
+	c->on_state_ctx = ctx;
 	atomic_init(&c->refs, 1);
 	pthread_mutex_init(&c->lock, NULL);
 	pthread_cond_init(&c->changed, NULL);

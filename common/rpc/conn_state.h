@@ -30,8 +30,8 @@ struct rpc_conn {
 	char address[LINK_ADDRESS_MAX];
 	bool expects;
 	struct link_identity expect;
-	rpc_conn_state *told;
-	void *told_ctx;
+	rpc_conn_state *on_state;
+	void *on_state_ctx;
 	atomic_uint refs;
 
 	pthread_mutex_t lock;
@@ -62,7 +62,7 @@ struct rpc_pending *conn_ask(struct rpc_conn *c, struct rpc_pending *due, uint64
 			     uint64_t *next_us);
 /* Handles the answer to such a question. Returns the request, removed from the table, if it fails
  * because of the answer; otherwise NULL. */
-struct rpc_pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f);
+struct rpc_pending *conn_handle_ask_reply(struct rpc_conn *c, const struct rpc_reply_frame *f);
 
 /* In a callback of the link, without the lock. */
 void conn_answer_ping(struct rpc_conn *c);

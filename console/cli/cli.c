@@ -322,13 +322,13 @@ int cli_exit_code(int code)
 
 int cli_fail(struct cli *cli, const struct err *e)
 {
-	struct err told = *e;
+	struct err explained = *e;
 
 	if (cli_interrupted())
 		return EXIT_INTERRUPTED;
-	cli_ports.explain(cli, &told);
+	cli_ports.explain(cli, &explained);
 	fprintf(stderr, "drover %s: %s\n", cli->command->name,
-		told.text[0] ? told.text : err_meaning(e->code));
+		explained.text[0] ? explained.text : err_meaning(e->code));
 	return cli_exit_code(e->code);
 }
 

@@ -9,7 +9,7 @@ static void print_stopped(const struct cluster_view *view, const struct cluster_
 			  const char *eol)
 {
 	const char *name = node->conf->name;
-	bool told = view->health == HEALTH_NO_QUORUM;
+	bool reported = view->health == HEALTH_NO_QUORUM;
 
 	if (node->lacks == CONTROL_LACKS_FILES)
 		fprintf(f,
@@ -25,7 +25,7 @@ static void print_stopped(const struct cluster_view *view, const struct cluster_
 	else if (node->state == NODE_DOWN && node->why[0])
 		fprintf(f, "%s: see 'drover logs %s', fix the cause, and run 'drover start %s'%s",
 			name, name, name, eol);
-	else if (!told && node->conf->control != CONF_CONTROL_NONE)
+	else if (!reported && node->conf->control != CONF_CONTROL_NONE)
 		fprintf(f, "%s: 'drover %s %s' brings it back%s", name,
 			node->state == NODE_PAUSED ? "resume" : "start", name, eol);
 }

@@ -365,7 +365,7 @@ int cluster_await_quorum(struct cli *cli, uint64_t timeout_ms, struct err *e)
 {
 	uint64_t begun_ms = clock_mono_ms();
 	struct cluster_view *view = malloc(sizeof *view);
-	bool told = false;
+	bool printed = false;
 	int rc = view ? 0 : err_set(e, ERR_NOMEM, "no memory to query the cluster");
 
 	while (!rc) {
@@ -376,8 +376,8 @@ int cluster_await_quorum(struct cli *cli, uint64_t timeout_ms, struct err *e)
 		uint64_t took_ms = clock_mono_ms() - begun_ms;
 		if (!quorum && (took_ms >= timeout_ms || cli_interrupted()))
 			rc = err_set(e, ERR_NO_QUORUM, "%s", view->verdict);
-		else if (!quorum && !told && !cli->quiet && took_ms > 1000)
-			told = fprintf(stderr, "waiting for a quorum to respond ...\n") > 0;
+		else if (!quorum && !printed && !cli->quiet && took_ms > 1000)
+			printed = fprintf(stderr, "waiting for a quorum to respond ...\n") > 0;
 		cluster_view_done(view);
 		if (quorum)
 			break;

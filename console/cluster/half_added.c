@@ -115,8 +115,8 @@ static int leave_cluster(struct cli *cli, struct half_added *h, struct err *e)
 	json_decref(answer);
 	/* The cluster was never told of the node. */
 	if (rc == ERR_NOT_FOUND)
-		h->told = false;
-	return h->told ? rc : 0;
+		h->announced = false;
+	return h->announced ? rc : 0;
 }
 
 static void stop_here(const struct conf_node *node)
@@ -155,7 +155,7 @@ void half_added_take_back(struct cli *cli, struct half_added *h)
 	struct err e = {0};
 
 	cli_go_on();
-	if (h->told && leave_cluster(cli, h, &e)) {
+	if (h->announced && leave_cluster(cli, h, &e)) {
 		fprintf(stderr,
 			"  it may have joined, and could not be removed: %s\n"
 			"  check with 'drover member list'; remove it with 'drover member remove "
@@ -177,7 +177,7 @@ void half_added_take_back(struct cli *cli, struct half_added *h)
 		stop_here(&h->node);
 	if (h->made)
 		remove_files(h);
-	if (h->told)
+	if (h->announced)
 		fprintf(stderr, "  the addition was rolled back; the name %s cannot be reused\n",
 			name);
 	else

@@ -16,7 +16,7 @@ struct half_added {
 	char files[CONF_PATH_MAX]; /* the directory on this machine where its files are made */
 	bool was_there;		   /* the directory existed before, perhaps with other files */
 	/* What has to be undone: */
-	bool made, sent, noted, told;
+	bool made, sent, noted, announced;
 };
 
 /* Makes the directory with the file that records the unfinished addition. */

@@ -86,17 +86,17 @@ const struct cluster_node *cluster_leader(const struct cluster_view *view, unsig
 /* "n2, n4 are down, n3 is paused" */
 static unsigned put_missing(struct text *t, const struct cluster_view *view)
 {
-	uint64_t told = 0;
+	uint64_t reported = 0;
 	unsigned n = 0;
 
 	for (uint32_t i = 0; i < view->n; i++) {
 		enum node_state state = view->nodes[i].state;
 		unsigned alike = 0;
 		for (uint32_t k = i; k < view->n && state != NODE_UP; k++) {
-			if (view->nodes[k].state != state || told >> k & 1)
+			if (view->nodes[k].state != state || reported >> k & 1)
 				continue;
 			text_put(t, "%s%s", n++ ? ", " : "", view->nodes[k].conf->name);
-			told |= UINT64_C(1) << k;
+			reported |= UINT64_C(1) << k;
 			alike++;
 		}
 		if (alike)

@@ -299,7 +299,7 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 {
 	uint64_t until_ms = clock_mono_ms() + CHANGE_MS;
 	struct buf request;
-	bool told = false;
+	bool printed = false;
 	int rc = cli_connect(cli);
 
 	if (rc) {
@@ -326,9 +326,9 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 			rc = ERR_AUTH;
 		if (rc == 0 || gone || !is_passing(rc) || now_ms >= until_ms || cli_interrupted())
 			break;
-		if (!told && !cli->quiet && now_ms + CHANGE_MS > until_ms + TELL_MS)
-			told = fprintf(stderr, "drover %s: %s; waiting ...\n", cli->command->name,
-				       e->text) > 0;
+		if (!printed && !cli->quiet && now_ms + CHANGE_MS > until_ms + TELL_MS)
+			printed = fprintf(stderr, "drover %s: %s; waiting ...\n",
+					  cli->command->name, e->text) > 0;
 		cli_sleep_ms(LOOK_MS);
 	}
 	buf_done(&request);

@@ -14,11 +14,12 @@ static void settle(const struct cluster_node *node, struct group_status *at,
 		   const struct cluster_node *leader)
 {
 	const struct group_status *leads = node_group(leader, at->group);
-	const json_t *told = about(cluster_group(leader, at->group), "followers", node->conf->id);
+	const json_t *reported =
+		about(cluster_group(leader, at->group), "followers", node->conf->id);
 	json_t *written = (json_t *)(uintptr_t)cluster_group(node, at->group);
 
-	group_status_late(at, json_field_count(told, "lag_entries"),
-			  json_field_real(told, "lag_ms"));
+	group_status_late(at, json_field_count(reported, "lag_entries"),
+			  json_field_real(reported, "lag_ms"));
 	if (at->leader != leader->conf->id) {
 		/* A node that does not follow this leader gets no entries, so its index can be
 		 * compared with the leader's although the two responded at different times. */

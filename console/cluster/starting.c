@@ -265,7 +265,7 @@ static int await_starting(struct cli *cli, struct starting *pending, size_t n, u
 			  struct err *e)
 {
 	uint64_t begun_ms = clock_mono_ms(), now_ms = begun_ms;
-	bool told = false;
+	bool printed = false;
 
 	while ((n = drop_dead(pending, n)) > 0 && !cli_interrupted()) {
 		uint64_t left_ms = begun_ms + timeout_ms - now_ms;
@@ -280,9 +280,9 @@ static int await_starting(struct cli *cli, struct starting *pending, size_t n, u
 		now_ms = clock_mono_ms();
 		if (n == 0 || now_ms - begun_ms >= timeout_ms)
 			break;
-		if (!told && !cli->quiet && now_ms - begun_ms > 2000) {
+		if (!printed && !cli->quiet && now_ms - begun_ms > 2000) {
 			say_waiting(pending, n);
-			told = true;
+			printed = true;
 		}
 		cli_sleep_ms(20);
 	}

@@ -145,8 +145,8 @@ static void on_where(void *ctx, int status, const struct fs_reply *replies, size
 		     const struct err *why)
 {
 	struct content_job *job = ctx;
-	bool told = status == 0 && n == 1 && replies[0].error == 0, unused = false;
-	uint64_t among = told ? read_where(job, replies[0].data, &unused) : 0;
+	bool replied = status == 0 && n == 1 && replies[0].error == 0, unused = false;
+	uint64_t among = replied ? read_where(job, replies[0].data, &unused) : 0;
 
 	(void)why;
 	content_job_where(job, among, unused);

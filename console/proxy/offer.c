@@ -12,7 +12,7 @@
 #define RETRY_MS 1000
 /* Failed reloads before a warning. A few are normal, because the key and the certificate are not
  * replaced at the same moment. */
-#define FAILURES_TOLD 3
+#define FAILURES_BEFORE_WARNING 3
 
 struct offer {
 	const struct conf_proxy *settings;
@@ -81,7 +81,7 @@ void offer_refresh(struct offer *o)
 		return;
 	if (tls_server_load(&next, p->tls_cert, p->tls_key, &e)) {
 		o->retry_ms = clock_mono_ms() + RETRY_MS;
-		if (++o->failures == FAILURES_TOLD)
+		if (++o->failures == FAILURES_BEFORE_WARNING)
 			log_warn("proxy", "keeping the previous certificate for clients: %s",
 				 e.text);
 		return;

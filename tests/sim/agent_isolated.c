@@ -273,7 +273,7 @@ static void keep_result(struct client *c, const struct session *s, const struct 
 
 static void read_with_own_rows(struct client *c, const struct isolation_rows *own)
 {
-	struct session *s = at_local(c, SQL_STEP_NEXT, SQL_PLAIN);
+	struct session *s = at_local(c, SQL_STEP_NEXT, SQL_NONLOCKING);
 
 	assert(!own->more);
 	agent_counters[COUNT_OVERLAYS] += own->rows.n > 0;
@@ -313,14 +313,14 @@ static void answered(struct session *s, int status, const struct sql_answer *a)
 
 static void send_step(struct client *c)
 {
-	static const uint32_t flags[OP_INSERT_IF_EMPTY + 1] = {[OP_READ] = SQL_PLAIN,
+	static const uint32_t flags[OP_INSERT_IF_EMPTY + 1] = {[OP_READ] = SQL_NONLOCKING,
 							       [OP_FOR_SHARE] =
 								       SQL_LOCK | SQL_SHARE,
 							       [OP_FOR_UPDATE] = SQL_LOCK};
 	struct session *s;
 
 	if (c->op.kind == OP_READ && !c->open)
-		s = at_local(c, c->t->snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE, SQL_PLAIN);
+		s = at_local(c, c->t->snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE, SQL_NONLOCKING);
 	else
 		s = at_leader(c, c->open ? SQL_STEP_NEXT : SQL_STEP_FIRST, flags[c->op.kind]);
 	send_statement(c, s, answered);

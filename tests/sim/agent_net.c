@@ -225,7 +225,7 @@ static void do_deliver(struct process *p, void *arg)
 		break;
 	}
 	case PEER_TERMS_TELL:
-		ps->ev.told(ps->ev.ctx, ev->other, body);
+		ps->ev.terms_reported(ps->ev.ctx, ev->other, body);
 		break;
 	default:
 		ps->ev.snapshot(ps->ev.ctx, ev->other, ev->body.data[0], body);

@@ -350,14 +350,14 @@ void routine_done(struct routines *r, uint64_t affected, uint64_t last_id)
 {
 	const struct warnings *w = r->warnings;
 	char text[ERR_TEXT_MAX];
-	struct slice told;
+	struct slice warning;
 	unsigned number;
 
 	routine_count(r, affected);
 	r->last_id = r->variables->defaults.compat ? 0 : last_id;
 	r->wants = WANTS_NOTHING;
-	if (!w->old && warnings_first(w, &number, &told)) {
-		slice_copy(told, text, sizeof text);
+	if (!w->old && warnings_first(w, &number, &warning)) {
+		slice_copy(warning, text, sizeof text);
 		if (routine_handle(r, number, warnings_state_of(number), text, true))
 			return;
 	}

@@ -194,7 +194,8 @@ void routine_signalled(struct routines *r, const struct sql_result *rows)
 
 /* --- GET DIAGNOSTICS --- */
 
-static struct value told(const struct routines *r, const struct raised *now, struct slice item)
+static struct value diagnostics_item(const struct routines *r, const struct raised *now,
+				     struct slice item)
 {
 	if (my_name_eq(item, slice_str("NUMBER")))
 		return value_int(now ? 1 : r->warnings->n);
@@ -253,7 +254,7 @@ void routine_diagnose(struct routines *r, const struct ast *x)
 				(int)(item.n < 64 ? item.n : 64), (const char *)item.p);
 			return;
 		}
-		if (!routine_put(r, one->first, told(r, now, item), NULL))
+		if (!routine_put(r, one->first, diagnostics_item(r, now, item), NULL))
 			return;
 	}
 	f->at++;

@@ -401,8 +401,8 @@ static void continue_statement(struct mysql_session *s, const struct sql_answer 
 	}
 }
 
-/* Session functions (calls.h), plain reads and prerequisites send requests of their own, and handle
- * those answers themselves. Every other answer has an outcome. */
+/* Session functions (calls.h), non-locking reads and prerequisites send requests of their own, and
+ * handle those answers themselves. Every other answer has an outcome. */
 void answer_take(struct mysql_session *s)
 {
 	struct query_run *run = &s->run;
@@ -420,7 +420,8 @@ void answer_take(struct mysql_session *s)
 	}
 	if (run->step != SQL_STEP_NONE)
 		a.status = transaction_stepped(s, &a);
-	if (run->purpose == FOR_NOBODY || (run->flags & SQL_PLAIN && plain_reads_go_on(s, &a)))
+	if (run->purpose == FOR_NOBODY ||
+	    (run->flags & SQL_NONLOCKING && nonlocking_reads_go_on(s, &a)))
 		return;
 	bool for_catalog = run->purpose == FOR_CATALOG;
 	if (for_catalog) {

@@ -81,13 +81,13 @@ static void ask(struct shared_loop *l, const char *database, uint64_t *ret_names
 		uint64_t *ret_index)
 {
 	struct service *svc = l->shared->service;
-	uint64_t defined = local_defined(svc, slice_str(database)), told = 0;
+	uint64_t defined = local_defined(svc, slice_str(database)), reported = 0;
 	uint32_t group = 0;
 
 	*ret_namespace = 0;
 	if (local_namespace(svc, slice_str(database), ret_namespace, &group))
-		told = answered(l, database, group);
-	*ret_index = defined > told ? defined : told;
+		reported = answered(l, database, group);
+	*ret_index = defined > reported ? defined : reported;
 }
 
 static void keep(struct catalogs *all, struct catalog *take_catalog)

@@ -143,7 +143,7 @@ void explain_rows(struct sql_result *r, bool compat, struct buf *to)
 		r->columns_n++;
 	}
 	size_t middle = to->len;
-	uint64_t told = 0;
+	uint64_t rows_written = 0;
 	for (uint64_t i = 0; i < r->rows_n && buf_ok(to); i++) {
 		uint64_t skipped = lookup_rows(values, r->rows_n - i);
 		struct explain_row row = take_row(&values);
@@ -153,9 +153,9 @@ void explain_rows(struct sql_result *r, bool compat, struct buf *to)
 		if (skipped)
 			continue;
 		put_step(to, row.detail, compat);
-		told++;
+		rows_written++;
 	}
-	r->rows_n = told;
+	r->rows_n = rows_written;
 	r->names = rd_of(slice_of(to->data, middle));
 	r->values = rd_of(slice_of(to->data + middle, to->len - middle));
 }

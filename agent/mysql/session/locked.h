@@ -3,7 +3,7 @@
  *
  * The locks are replicated (agent/store/schema/held.h): others' writes to these tables wait for
  * lock_wait_ms, whichever node they are sent to, and then get 1205. So do queries that lock rows,
- * for a WRITE lock. Others' plain reads are not blocked, unlike in MySQL: they see what is
+ * for a WRITE lock. Others' non-locking reads are not blocked, unlike in MySQL: they see what is
  * committed. The session itself may use only the tables that it has locked (1100), and write to
  * those with a WRITE lock (1099); the planner enforces that.
  *

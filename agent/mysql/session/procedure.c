@@ -119,7 +119,7 @@ void procedure_free(struct mysql_session *s)
 }
 
 static void put_column(const struct mysql_session *s, uint32_t i, struct buf *names,
-		       struct buf *values, struct plan *told)
+		       struct buf *values, struct plan *result_plan)
 {
 	const struct routine_frame *f = s->procedure->routines.top;
 	const struct code_name *parameter = &f->code.names[i];
@@ -131,12 +131,13 @@ static void put_column(const struct mysql_session *s, uint32_t i, struct buf *na
 	value_put(values, &v);
 	wire_bytes(names, parameter->name);
 	wire_str(names, "");
-	told->columns[told->columns_n++] = (struct plan_column){.name = parameter->name,
-								.original = parameter->name,
-								.table = f->name,
-								.original_table = f->name,
-								.database = slice_str(s->database),
-								.type = parameter->type};
+	result_plan->columns[result_plan->columns_n++] =
+		(struct plan_column){.name = parameter->name,
+				     .original = parameter->name,
+				     .table = f->name,
+				     .original_table = f->name,
+				     .database = slice_str(s->database),
+				     .type = parameter->type};
 }
 
 /* The values of a prepared CALL's OUT and INOUT parameters are one more result before its OK.
@@ -153,12 +154,13 @@ static bool send_out(struct mysql_session *s)
 		n += f->targets[i].sent;
 	if (n == 0)
 		return true;
-	struct plan told = {.columns = ast_allocate(&f->memory, n * sizeof *told.columns)};
+	struct plan result_plan = {
+		.columns = ast_allocate(&f->memory, n * sizeof *result_plan.columns)};
 	buf_init(&names, SQL_ANSWER_BYTES_MAX);
 	buf_init(&values, SQL_ANSWER_BYTES_MAX);
-	for (uint32_t i = 0; i < f->code.params_n && told.columns; i++)
+	for (uint32_t i = 0; i < f->code.params_n && result_plan.columns; i++)
 		if (f->targets[i].sent)
-			put_column(s, i, &names, &values, &told);
+			put_column(s, i, &names, &values, &result_plan);
 	struct sql_result rows = {.kind = SQL_ROWS,
 				  .columns_n = n,
 				  .names = rd_of(buf_slice(&names)),
@@ -167,9 +169,9 @@ static bool send_out(struct mysql_session *s)
 	struct client_result result = {.kind = RESULT_OUT,
 				       .rows = &rows,
 				       .answer = &converted,
-				       .plan = &told,
+				       .plan = &result_plan,
 				       .binary = true};
-	bool good = told.columns && buf_ok(&names) && buf_ok(&values) &&
+	bool good = result_plan.columns && buf_ok(&names) && buf_ok(&values) &&
 		    s->client->result(s, &result, &e) == 0;
 	buf_done(&converted.bytes);
 	buf_done(&names);

@@ -307,10 +307,11 @@ static void submit_statement(struct mysql_session *s)
 	if (transaction_moves(s))
 		return;
 	transaction_choose_place(s);
-	bool locks = run->d.names_tables && takes_locks(s), plain = plain_reads_include(s, locks);
+	bool locks = run->d.names_tables && takes_locks(s),
+	     nonlocking = nonlocking_reads_include(s, locks);
 	if (run->d.attached_n ? read_views_route_attached(s) : read_views_route(s, locks))
 		return;
-	int rc = run->snapshot_client ? 0 : transaction_step(s, plain, &run->step, &e);
+	int rc = run->snapshot_client ? 0 : transaction_step(s, nonlocking, &run->step, &e);
 	if (rc < 0) {
 		query_fail_err(s, &e);
 		return;
@@ -323,7 +324,8 @@ static void submit_statement(struct mysql_session *s)
 			 (run->d.locks_nested ? SQL_LOCK_NESTED : 0);
 	if (run->d.kind == PLAN_DATABASE && !run->d.moves_leader)
 		snprintf(run->database, sizeof run->database, "main");
-	submit_query(s, flags | (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (plain ? SQL_PLAIN : 0) |
+	submit_query(s, flags | (checks ? 0 : SQL_NO_FOREIGN_KEYS) |
+				(nonlocking ? SQL_NONLOCKING : 0) |
 				(run->d.defines ? SQL_DEFINE : 0));
 }
 

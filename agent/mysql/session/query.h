@@ -70,7 +70,7 @@ struct query_run {
 	struct mysql_prepared *prepared;
 	char database[SQL_NAMESPACE_MAX]; /* the database that it runs in */
 
-	bool reads_latest; /* a plain read that no snapshot can answer (plain_reads.h) */
+	bool reads_latest; /* a non-locking read that no snapshot can answer (nonlocking_reads.h) */
 	struct buf body, context;
 	struct local_request local;
 	uint32_t node; /* local_request.node */

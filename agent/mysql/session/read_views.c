@@ -135,7 +135,7 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 	if (transaction_lost_contact(status))
 		status = ERR_CONFLICT;
 	if (p->state == READ_VIEW_WANTED) /* a client's query tried to open the snapshot */
-		p->state = plain_reads_has_run(s, a) ? READ_VIEW_OPEN : READ_VIEW_WANTED;
+		p->state = nonlocking_reads_has_run(s, a) ? READ_VIEW_OPEN : READ_VIEW_WANTED;
 	else if (status == ERR_CONFLICT || (status && s->run.step == SQL_STEP_FIRST))
 		lose(p, a);
 	return status;
@@ -353,7 +353,7 @@ bool read_views_route(struct mysql_session *s, bool locks)
 {
 	struct query_run *run = &s->run;
 	const struct plan *d = &run->d;
-	bool native = s->level == ISOLATION_NATIVE, plain = plain_reads_include(s, locks);
+	bool native = s->level == ISOLATION_NATIVE, nonlocking = nonlocking_reads_include(s, locks);
 	bool describes = !d->names_tables && d->schema && s->read_views.consistent;
 
 	run->snapshot_client = 0;
@@ -364,7 +364,7 @@ bool read_views_route(struct mysql_session *s, bool locks)
 	if (keeps_alive(s))
 		return true;
 	struct read_view *p = read_views_find(s, run->database);
-	if (!native && !plain && !describes && (!p || p->state != READ_VIEW_LOST))
+	if (!native && !nonlocking && !describes && (!p || p->state != READ_VIEW_LOST))
 		return false;
 	if (!p && !(p = add(s, run->database))) {
 		query_fail(s, ERR_NOMEM, "no memory for a snapshot");
@@ -372,7 +372,7 @@ bool read_views_route(struct mysql_session *s, bool locks)
 	}
 	if (p->state < READ_VIEW_OPEN) {
 		bool by_itself =
-			plain && !s->open && !d->temporary && !s->variables.defaults.replica;
+			nonlocking && !s->open && !d->temporary && !s->variables.defaults.replica;
 		if (by_itself)
 			read_views_use(s, p);
 		else
@@ -383,9 +383,9 @@ bool read_views_route(struct mysql_session *s, bool locks)
 		fail_lost(s, p);
 		return true;
 	}
-	if (p->state == READ_VIEW_PROMOTED || (plain && needs_leader(s, p)))
+	if (p->state == READ_VIEW_PROMOTED || (nonlocking && needs_leader(s, p)))
 		return false;
-	if (!plain && ((d->kind != PLAN_READ && d->kind != PLAN_SET) || locks || d->temporary))
+	if (!nonlocking && ((d->kind != PLAN_READ && d->kind != PLAN_SET) || locks || d->temporary))
 		return native && !s->open && promote(s, p);
 	read_views_use(s, p);
 	return false;

@@ -1,8 +1,8 @@
 /* The snapshots of a transaction at REPEATABLE READ or SERIALIZABLE, one for each database that it
  * reads (agent/store/transaction/frozen.h).
  *
- *   - A snapshot is taken at the first plain read of its database, under a client id of its own.
- *     This node holds it, or the leader if this node lacks the data or knows no leader.
+ *   - A snapshot is taken at the first non-locking read of its database, under a client id of its
+ * own. This node holds it, or the leader if this node lacks the data or knows no leader.
  *   - After a schema change, queries are planned with the snapshot's table definitions, so that the
  *     change is as invisible as later rows.
  *   - A snapshot is lost when transactions.total_ms passes, or with the node that holds it. No

@@ -197,7 +197,7 @@ void replayable_stepped(struct mysql_session *s, const struct sql_answer *a)
 		r->leader = v.leader;
 	}
 	if (r->current.pass && has_values(s) && run->d.kind != PLAN_READ &&
-	    !(run->flags & SQL_PLAIN))
+	    !(run->flags & SQL_NONLOCKING))
 		take_ids(r, a);
 }
 

@@ -36,9 +36,9 @@ uint32_t result_parts_flags(const struct mysql_session *s, uint32_t flags)
 {
 	if (!may_stream(s, flags))
 		return 0;
-	/* The leader cannot check a streamed read by repeating it (plain_reads.h). */
+	/* The leader cannot check a streamed read by repeating it (nonlocking_reads.h). */
 	bool checked = s->in_transaction && !s->read_only && !s->read_views.consistent &&
-		       plain_reads_are_validated(s);
+		       nonlocking_reads_are_validated(s);
 	return SQL_STREAM | (!checked && has_certain_types(&s->run.d) ? SQL_STREAM_EARLY : 0);
 }
 

@@ -24,7 +24,7 @@
 #include "agent/mysql/session/client.h"
 #include "agent/mysql/session/locked.h"
 #include "agent/mysql/session/loss.h"
-#include "agent/mysql/session/plain_reads.h"
+#include "agent/mysql/session/nonlocking_reads.h"
 #include "agent/mysql/session/prerequisite.h"
 #include "agent/mysql/session/query.h"
 #include "agent/mysql/session/read_lock.h"

@@ -84,8 +84,8 @@ static enum sql_mode mode_of(const struct mysql_session *s, enum sql_level level
 	enum plan_kind kind = s->run.d.kind;
 
 	/* A statement that is only being described must not be executed. */
-	if (s->run.purpose == FOR_PREPARED || s->run.flags & SQL_PLAIN || attached_of(&s->run) ||
-	    !query_may_write(s))
+	if (s->run.purpose == FOR_PREPARED || s->run.flags & SQL_NONLOCKING ||
+	    attached_of(&s->run) || !query_may_write(s))
 		return SQL_READ;
 	if (s->run.flags & SQL_LOCK && s->run.step == SQL_STEP_NONE)
 		return SQL_WRITE;
@@ -107,7 +107,7 @@ static enum sql_level level_of(const struct mysql_session *s)
 
 	if (run->step != SQL_STEP_NONE)
 		return SQL_SESSION;
-	if (run->flags & SQL_PLAIN ||
+	if (run->flags & SQL_NONLOCKING ||
 	    (run->purpose == FOR_PREREQUISITE && s->prerequisite.linearizable))
 		return SQL_LINEARIZABLE;
 	if ((run->purpose == FOR_CATALOG ? run->plans_whole || run->waits_temporary
@@ -176,7 +176,7 @@ static void put_statement(struct mysql_session *s, unsigned i)
 	buf_init(&legacy, PLAN_SQL_BYTES_MAX);
 	if (i < d->descriptors_n)
 		one.descriptor = d->descriptors[i];
-	/* Plain reads lock nothing, and the space in their transaction's log is limited. */
+	/* Non-locking reads lock nothing, and the space in their transaction's log is limited. */
 	if (d->kind != PLAN_WRITE && !(s->run.flags & SQL_LOCK))
 		one.descriptor.access = (struct slice){0};
 	if (one.descriptor.kind && !local_feature_on(s->shared->service, FEATURE_TYPED_REQUESTS)) {

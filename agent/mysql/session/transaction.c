@@ -157,7 +157,8 @@ bool transaction_moves(struct mysql_session *s)
 	return true;
 }
 
-int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e)
+int transaction_step(struct mysql_session *s, bool nonlocking, enum sql_step *ret_step,
+		     struct err *e)
 {
 	const struct plan *d = &s->run.d;
 	bool savepoint = d->kind == PLAN_SAVEPOINT;
@@ -171,7 +172,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 	if (!s->in_transaction && is_transactional(d))
 		s->next_read_only = false; /* the statement is the next transaction */
 	if (!s->in_transaction || !is_transactional(d) ||
-	    (plain && !transaction_is_bound(s) && s->level == ISOLATION_READ_COMMITTED))
+	    (nonlocking && !transaction_is_bound(s) && s->level == ISOLATION_READ_COMMITTED))
 		return 0;
 	if (!s->open) {
 		s->read_log.sent = 0;
@@ -186,7 +187,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 		memcpy(s->run.database, s->transaction_database, sizeof s->run.database);
 	if (strcasecmp(s->transaction_database, s->run.database) == 0)
 		*ret_step = SQL_STEP_NEXT;
-	else if (!plain && (d->kind != PLAN_READ || d->locks))
+	else if (!nonlocking && (d->kind != PLAN_READ || d->locks))
 		return refuse_second(s->transaction_database, s->run.database, e);
 	return 0;
 }
@@ -205,7 +206,7 @@ uint32_t transaction_flags(struct mysql_session *s)
 	if (run->snapshot_client)
 		return SQL_SNAPSHOT;
 	read_views_note_step(s);
-	plain_reads_put_context(s);
+	nonlocking_reads_put_context(s);
 	return isolation_flags(s->level) | SQL_CONTEXT;
 }
 
@@ -354,7 +355,7 @@ static void note_work(struct mysql_session *s)
 {
 	const struct query_run *run = &s->run;
 	bool may_write = run->d.kind == PLAN_WRITE ||
-			 (run->d.kind == PLAN_AUTO && !(run->flags & SQL_PLAIN));
+			 (run->d.kind == PLAN_AUTO && !(run->flags & SQL_NONLOCKING));
 
 	s->has_work |=
 		s->open && (may_write || run->flags & SQL_LOCK) && !(s->atomic.on && s->atomic.own);
@@ -366,8 +367,8 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 
 	if (s->run.step != SQL_STEP_NONE && s->failover)
 		replayable_stepped(s, a);
-	if (s->run.step != SQL_STEP_NONE && plain_reads_has_run(s, a))
-		plain_reads_log(s, a);
+	if (s->run.step != SQL_STEP_NONE && nonlocking_reads_has_run(s, a))
+		nonlocking_reads_log(s, a);
 	if (s->run.step != SQL_STEP_NONE && s->run.snapshot_client)
 		return read_views_stepped(s, a);
 	if (s->run.step != SQL_STEP_NONE && status == 0)
@@ -398,7 +399,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		if (status == ERR_CONFLICT)
 			loss_begin(s);
 		note_work(s);
-		if (status == 0 && !(s->run.flags & SQL_PLAIN))
+		if (status == 0 && !(s->run.flags & SQL_NONLOCKING))
 			s->failed = FAILED_NOT_ONLY;
 		return status;
 	case SQL_STEP_COMMIT:

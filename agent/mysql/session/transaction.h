@@ -14,9 +14,10 @@ bool transaction_is_bound(const struct mysql_session *s);
 /* If it has only those, a write in another database releases them first. true: the statement
  * continues when that is done. */
 bool transaction_moves(struct mysql_session *s);
-/* Which step of a transaction the current statement is; `plain` as in plain_reads.h.
+/* Which step of a transaction the current statement is; `nonlocking` as in nonlocking_reads.h.
  * ERR_UNSUPPORTED, ERR_REFUSED. */
-int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e);
+int transaction_step(struct mysql_session *s, bool nonlocking, enum sql_step *ret_step,
+		     struct err *e);
 /* Must the open transaction be committed before the statement? If so, the commit has been started,
  * and the statement follows it; or it has been refused, in a stored function. */
 bool transaction_ends_first(struct mysql_session *s);

@@ -26,9 +26,9 @@ void charset_choose(struct charsets *ret_sets, const struct variables *v, uint16
 	/* MySQL reports the connection's collation. */
 	if (v->defaults.compat && variables_is_set(v, "collation_connection"))
 		named = collation_of(v->collation);
-	ret_sets->told = named && slice_eq(results.s, slice_str(named->charset))
-				 ? named
-				 : collation_of_charset(results.s, false);
+	ret_sets->reported = named && slice_eq(results.s, slice_str(named->charset))
+				     ? named
+				     : collation_of_charset(results.s, false);
 }
 
 void charset_login(struct variables *v, uint16_t collation)
@@ -174,10 +174,10 @@ void charset_write_column(const struct charsets *sets, struct packet_column colu
 	struct buf written[sizeof names / sizeof names[0]];
 	size_t n = 0;
 
-	if (sets->told && column.charset == CHARSET_UTF8MB4) {
-		column.charset = sets->told->id;
+	if (sets->reported && column.charset == CHARSET_UTF8MB4) {
+		column.charset = sets->reported->id;
 		if (column.length != UINT32_MAX)
-			column.length = column.length / 4 * sets->told->bytes_max;
+			column.length = column.length / 4 * sets->reported->bytes_max;
 	}
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		if (slice_is_ascii(*names[i]))

@@ -17,7 +17,7 @@
 /* encoding.h's names; NULL: UTF-8, or bytes. */
 struct charsets {
 	const char *client, *results;
-	const struct my_collation *told; /* of texts in a result's description; NULL: UTF-8's */
+	const struct my_collation *reported; /* of texts in a result's description; NULL: UTF-8's */
 };
 
 /* Chooses the session's character sets after its variables have changed. `login`: the collation

@@ -61,7 +61,7 @@ int cursor_open(struct mysql_conn *c, struct mysql_prepared *p, struct held_answ
 		return err_set(e, ERR_NOMEM, "no memory for a cursor");
 	rows_put_head(&c->rows, &c->packets, conn_status(c, false) | STATUS_CURSOR_EXISTS);
 	cursor->rows = c->rows;
-	cursor->rows.told = NULL;
+	cursor->rows.planned = NULL;
 	cursor->left += c->rows.left;
 	cursor->answer = budget_take(answer);
 	p->cursor = cursor;

@@ -22,8 +22,8 @@ int rows_init(struct wire_rows *ret_rows, const struct sql_result *r, const stru
 		rd_bytes(&names);
 	}
 	if (d && d->columns && d->columns_n == r->columns_n) {
-		rows.told = d->columns;
-		rows_take_told(&rows);
+		rows.planned = d->columns;
+		rows_take_planned(&rows);
 	}
 	for (uint32_t i = 0; i < rows.columns_n; i++)
 		sure &= rows.columns[i].sure;
@@ -44,7 +44,7 @@ int rows_continue(struct wire_rows *rows, const struct sql_result *r, struct err
 
 	if (r->columns_n != rows->columns_n)
 		return err_set(e, ERR_PROTOCOL, "malformed result");
-	for (uint32_t i = 0; !rows->told && i < rows->columns_n; i++) {
+	for (uint32_t i = 0; !rows->planned && i < rows->columns_n; i++) {
 		rows->columns[i].name = rd_bytes(&names);
 		rd_bytes(&names);
 	}
@@ -52,8 +52,8 @@ int rows_continue(struct wire_rows *rows, const struct sql_result *r, struct err
 		for (uint32_t i = 0; i < rows->columns_n; i++) {
 			struct value v = value_get(&values);
 			if (v.type != VALUE_NULL &&
-			    !(rows->columns[i].sure ? rows_fits_told : rows_fits_guess)(rows, i,
-											&v))
+			    !(rows->columns[i].sure ? rows_fits_planned : rows_fits_guess)(rows, i,
+											   &v))
 				return err_set(e, ERR_SQL,
 					       "column %u has values of different types, and one "
 					       "does not fit the type of the first rows; select "

@@ -2,8 +2,8 @@
  * statements.
  *
  * In SQLite, a column's values may have different types; in MySQL, all have the type of the column.
- * The planner tells the columns (plan_column, rows_told.c). A column whose values do not fit
- * what is told, or of which nothing is known, is sent with a type that fits all its values in this
+ * The planner types the columns (plan_column, rows_planned.c). A column whose values do not fit
+ * that type, or of which nothing is known, is sent with a type that fits all its values in this
  * answer (rows_guess.c). So the values are checked before the first packet. The later parts of a
  * streamed result must fit the types of the first.
  *
@@ -19,7 +19,7 @@
 
 /* How values are shown. */
 enum rows_form {
-	ROWS_PLAIN, /* as they are */
+	ROWS_VERBATIM, /* as they are */
 	ROWS_UNSIGNED,
 	ROWS_ZEROS,   /* in front, up to the width */
 	ROWS_BITS,    /* as bytes */
@@ -45,7 +45,7 @@ struct rows_column {
 struct wire_rows {
 	struct rows_column *columns;
 	/* The planner's column descriptions, or NULL. Valid only until the statement has ended. */
-	const struct plan_column *told;
+	const struct plan_column *planned;
 	uint32_t columns_n;
 	uint64_t left; /* rows to write */
 	struct rd values;
@@ -76,10 +76,10 @@ bool rows_put_moment(struct buf *b, struct slice text, enum packet_type type);
 
 /* Finds a type for the columns that are not sure yet. */
 int rows_guess(struct wire_rows *rows, const struct sql_result *r, struct err *e);
-/* Gives the columns the planner's types (rows->told), and sets `sure` where all values fit. */
-void rows_take_told(struct wire_rows *rows);
+/* Gives the columns the planner's types (rows->planned), and sets `sure` where all values fit. */
+void rows_take_planned(struct wire_rows *rows);
 /* Whether a value in a later part of the result fits its column's planned or guessed type. */
-bool rows_fits_told(const struct wire_rows *r, uint32_t i, const struct value *v);
+bool rows_fits_planned(const struct wire_rows *r, uint32_t i, const struct value *v);
 bool rows_fits_guess(const struct wire_rows *r, uint32_t i, const struct value *v);
 /* The digits after the point that a value needs as a decimal, up to DECIMAL_SCALE_MAX. */
 uint8_t rows_scale_of(const struct value *v);

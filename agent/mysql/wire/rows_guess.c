@@ -144,7 +144,7 @@ static void decide(struct rows_column *c, struct slice type, const struct seen_t
 	c->binary = c->type == TYPE_BLOB;
 	c->form = c->type == TYPE_NEWDECIMAL ? ROWS_DECIMAL
 		  : c->is_unsigned	     ? ROWS_UNSIGNED
-					     : ROWS_PLAIN;
+					     : ROWS_VERBATIM;
 	c->open_scale = c->type == TYPE_NEWDECIMAL;
 	c->most_scale = c->open_scale || is_moment(c->type) ? s->scale : 0;
 	if (c->open_scale && comma) {
@@ -183,7 +183,7 @@ static void read_declared(const struct wire_rows *rows, const struct sql_result 
 	for (uint32_t i = 0; i < rows->columns_n; i++) {
 		rd_bytes(&names);
 		ret_declared[i] = rd_bytes(&names);
-		if (rows->told && rows->told[i].type.base != MY_UNKNOWN)
+		if (rows->planned && rows->planned[i].type.base != MY_UNKNOWN)
 			ret_declared[i] = slice_str("");
 		const struct declared *type = declared_of(ret_declared[i]);
 		seen[i].wanted = type ? type->type : TYPE_NULL;
@@ -216,7 +216,7 @@ int rows_guess(struct wire_rows *rows, const struct sql_result *r, struct err *e
 		if (c->sure)
 			continue;
 		*c = (struct rows_column){.name = c->name,
-					  .marks_reals = rows->told && rows->told[i].dumped};
+					  .marks_reals = rows->planned && rows->planned[i].dumped};
 		decide(c, declared[i], &seen[i]);
 	}
 	free(seen);

@@ -119,7 +119,7 @@ static void put_whole(struct buf *b, const struct rows_column *c, int64_t v, boo
 	char text[400];
 	int n;
 
-	switch (is_unsigned && c->form == ROWS_PLAIN ? ROWS_UNSIGNED : c->form) {
+	switch (is_unsigned && c->form == ROWS_VERBATIM ? ROWS_UNSIGNED : c->form) {
 	case ROWS_BITS:
 		put_bits(b, c, (uint64_t)v);
 		return;
@@ -237,9 +237,9 @@ void rows_put_text(struct buf *b, const struct rows_column *c, const struct valu
 		wire_u8(b, 0xfb);
 		return;
 	case VALUE_INT:
-		if (c->zeros || (c->form != ROWS_PLAIN && c->form != ROWS_UNSIGNED))
+		if (c->zeros || (c->form != ROWS_VERBATIM && c->form != ROWS_UNSIGNED))
 			put_whole(b, c, v->i, false);
-		else if (v->i < 0 && c->form == ROWS_PLAIN)
+		else if (v->i < 0 && c->form == ROWS_VERBATIM)
 			put_scaled(b, 0 - (uint64_t)v->i, true, 0);
 		else
 			put_scaled(b, (uint64_t)v->i, false, 0);

@@ -19,7 +19,8 @@
 
 #define READ_BYTES 17408 /* a complete TLS record with its frame */
 #define FILES 5
-#define FAILURES_TOLD 3 /* failures before a warning: key and certificate change one by one */
+#define FAILURES_BEFORE_WARNING \
+	3 /* failures before a warning: key and certificate change one by one */
 
 struct secure_port {
 	const struct agent_conf *conf;
@@ -115,7 +116,7 @@ void secure_port_look(struct secure_port *p)
 		p->now = next;
 		pthread_mutex_unlock(&p->lock);
 		log_info("mysql", "reloaded the TLS key and certificate");
-	} else if (++p->failures == FAILURES_TOLD) {
+	} else if (++p->failures == FAILURES_BEFORE_WARNING) {
 		log_warn("mysql", "keeping the previous TLS certificate: %s", e.text);
 	}
 }

@@ -99,7 +99,7 @@ static struct my_column with_default(struct emit *m, struct my_column c,
 /* Does it come from a SQLite table, and may hold more than a derived type allows? */
 static bool is_loose(const struct emit *m, const struct plan_column *from)
 {
-	return !m->plain && !(from->flags & MY_FIRST_RELEASE) &&
+	return !m->function_limit && !(from->flags & MY_FIRST_RELEASE) &&
 	       (from->type.open_scale || (from->type.base == MY_UNKNOWN && m->older));
 }
 
@@ -197,13 +197,13 @@ static void put_value(struct emit *m, const struct ast *create, const struct my_
 		put_lossless(m, v, t, to);
 		return;
 	}
-	if (!m->plain && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE &&
+	if (!m->function_limit && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE &&
 	    !my_table_declaration(create, from->name)) {
 		put_exact_double(m, from->name);
 		return;
 	}
 	/* The values of a table of release 0.1.0 are copied as they are. */
-	if (m->plain ||
+	if (m->function_limit ||
 	    (v.type.base == MY_UNKNOWN && !is_loose(m, from) && !my_type_keyed(to->type))) {
 		emit_term(m, v.term);
 		return;

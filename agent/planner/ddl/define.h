@@ -23,13 +23,13 @@ void define_column(struct emit *m, const struct my_table *t, const struct my_col
 /* Rejects a change to a column that keeps SQLite's definition (catalog_added.h). */
 void define_refuse_added(struct emit *m, const struct my_column *c);
 /* Does SQLite's text use nothing but SQLite's own functions? */
-bool define_is_plain(struct slice sql);
+bool define_is_portable(struct slice sql);
 /* Parses a client's stored statement or expression. The tree's offsets refer to *ret_sql. Returns
  * NULL if it does not parse. */
 const struct ast *define_parse(struct emit *m, struct slice text, struct slice *ret_sql);
 const struct ast *define_parse_expression(struct emit *m, struct slice text, struct slice *ret_sql);
-/* Like define_plain (plain.h), for a query. */
-bool define_plain_query(struct emit *m, const struct ast *query);
+/* Like define_portable (portable.h), for a query. */
+bool define_portable_query(struct emit *m, const struct ast *query);
 /* Writes MySQL's expression on the table's columns, or on none if it is NULL. false: it needs more
  * than SQLite has, and nothing was written. */
 bool define_expression(struct emit *m, const struct my_table *t, struct slice text, bool condition);

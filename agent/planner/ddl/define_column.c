@@ -236,7 +236,7 @@ static void put_form(struct emit *m, size_t at, struct my_type t)
 {
 	char after[16];
 
-	if (m->plain == PLAIN_RELEASED || !emit_ok(m) || !buf_ok(m->out))
+	if (m->function_limit == FUNCTION_LIMIT_RELEASED || !emit_ok(m) || !buf_ok(m->out))
 		return;
 	if (t.base == MY_DATE) {
 		emit_wrap(m, at, "substr(", ",1,10)");

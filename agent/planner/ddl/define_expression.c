@@ -1,6 +1,6 @@
 /* Expressions and queries that are stored in the schema, and may use only SQLite's functions. */
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/ddl/plain.h"
+#include "agent/planner/ddl/portable.h"
 #include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/rules/rules.h"
@@ -35,7 +35,7 @@ static bool is_known(const uint8_t *word, size_t n)
 	return false;
 }
 
-bool define_is_plain(struct slice sql)
+bool define_is_portable(struct slice sql)
 {
 	size_t at = 0;
 
@@ -113,11 +113,11 @@ bool define_expression(struct emit *m, const struct my_table *t, struct slice te
 		emit_truth(&inner, x);
 	else
 		emit_value(&inner, x);
-	bool plain = emit_ok(&inner) && buf_ok(&sql) && define_is_plain(buf_slice(&sql));
-	if (plain)
+	bool portable = emit_ok(&inner) && buf_ok(&sql) && define_is_portable(buf_slice(&sql));
+	if (portable)
 		emit_slice(m, buf_slice(&sql));
 	buf_done(&sql);
-	return plain || define_plain(m, t, x);
+	return portable || define_portable(m, t, x);
 }
 
 void define_check(struct emit *m, const struct my_table *t, struct slice name,
@@ -130,13 +130,13 @@ void define_check(struct emit *m, const struct my_table *t, struct slice name,
 		EMIT(m, "CONSTRAINT $n ", name);
 	emit_put(m, "CHECK(");
 	if (t->legacy ? define_expression(m, t, expression, true)
-		      : rules_put_plain(m, t, expression))
+		      : rules_put_portable(m, t, expression))
 		emit_put(m, ")");
 	else
 		buf_cut(m->out, at);
 }
 
-bool define_plain_query(struct emit *m, const struct ast *query)
+bool define_portable_query(struct emit *m, const struct ast *query)
 {
 	struct emit inner = *m;
 	struct err ignored;
@@ -145,11 +145,11 @@ bool define_plain_query(struct emit *m, const struct ast *query)
 	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	inner.out = &sql;
 	inner.e = &ignored;
-	inner.plain = PLAIN_SQLITE;
+	inner.function_limit = FUNCTION_LIMIT_SQLITE;
 	emit_term(&inner, queries_resolve(&inner, query, NULL));
-	bool plain = emit_ok(&inner) && buf_ok(&sql) && define_is_plain(buf_slice(&sql));
-	if (plain)
+	bool portable = emit_ok(&inner) && buf_ok(&sql) && define_is_portable(buf_slice(&sql));
+	if (portable)
 		emit_slice(m, buf_slice(&sql));
 	buf_done(&sql);
-	return plain;
+	return portable;
 }

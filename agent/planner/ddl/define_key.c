@@ -142,7 +142,7 @@ void define_index(struct emit *m, const struct my_table *t, const struct my_key 
 		emit_end_statement(m);
 	}
 
-	if (n.prefix && m->plain != PLAIN_RELEASED)
+	if (n.prefix && m->function_limit != FUNCTION_LIMIT_RELEASED)
 		put_prefix(m, &x);
 }
 

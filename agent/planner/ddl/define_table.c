@@ -60,7 +60,8 @@ static void put_end(struct emit *m, const struct my_column *c)
 		[MY_TINYINT] = 8, [MY_SMALLINT] = 16, [MY_MEDIUMINT] = 24, [MY_INT] = 32};
 
 	/* While 0.1.0 nodes run, tables follow SQLite's rules and have 64-bit ids. */
-	if (m->plain == PLAIN_RELEASED || c->type.base >= sizeof bits || !bits[c->type.base])
+	if (m->function_limit == FUNCTION_LIMIT_RELEASED || c->type.base >= sizeof bits ||
+	    !bits[c->type.base])
 		return;
 	EMIT(m, " CONSTRAINT $n CHECK($n",
 	     define_joined(m, slice_str("auto_increment"), c->name, ""), c->name);
@@ -102,7 +103,7 @@ void define_columns(struct emit *m, const struct my_table *t)
 
 	emit_put(m, "(");
 	/* Omit MySQL's definition while 0.1.0 nodes run, which would not enforce it. */
-	if (emit_ok(m) && m->plain != PLAIN_RELEASED)
+	if (emit_ok(m) && m->function_limit != FUNCTION_LIMIT_RELEASED)
 		define_note(m, t);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const struct my_column *c = &t->columns[i];
@@ -214,7 +215,7 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 	     define_joined(m, t->name, c->name, MARK_RULE), t->name, c->name, c->name, c->name);
 	emit_printf(m, " IS NOT %s", now);
 	/* This condition names the other columns, which 0.1.0 nodes then could not drop. */
-	if (m->plain != PLAIN_RELEASED)
+	if (m->function_limit != FUNCTION_LIMIT_RELEASED)
 		define_if_changed(m, t);
 	EMIT(m, " BEGIN UPDATE $n SET $n", t->name, c->name);
 	emit_printf(m, " = %s WHERE _rowid_ = NEW._rowid_; END", now);
@@ -293,7 +294,7 @@ static void require_primary_key(struct emit *m, const struct my_table *t)
 void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
 		   bool legacy)
 {
-	uint16_t told = 0;
+	uint16_t warned_of = 0;
 
 	if (was && was->partitions.n && !t->partitions.n && !ast_option(m->statement, W_REMOVE))
 		warn_unpartitioned(m);
@@ -326,9 +327,9 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 		uint32_t old = was && was->legacy == legacy
 				       ? my_table_column(was, t->columns[i].name)
 				       : UINT32_MAX;
-		if (my_type_text(type) && type.collation != told &&
+		if (my_type_text(type) && type.collation != warned_of &&
 		    (old == UINT32_MAX || was->columns[old].type.collation != type.collation))
-			collate_warn(m, told = type.collation);
+			collate_warn(m, warned_of = type.collation);
 	}
 }
 

@@ -132,7 +132,7 @@ static void guard_children(struct emit *m, const struct catalog *c, struct slice
 				reject_parent(m, t, &t->foreigns[k], list ? NULL : &error);
 			/* Nodes of release 0.1.0 cannot run the guard, and a request has a limited
 			 * number of statements. */
-			if (m->plain || m->d->statements_n > PLAN_STATEMENTS_MAX / 2)
+			if (m->function_limit || m->d->statements_n > PLAN_STATEMENTS_MAX / 2)
 				emit_fail(m, error.detail.number, error.detail.state, "%s",
 					  error.text);
 			guard(m, t, &t->foreigns[k], &error);

@@ -182,13 +182,13 @@ static void put_legacy(const struct trigger_gen *a, const struct trigger *trigge
 {
 	struct emit *m = a->m;
 
-	m->plain = PLAIN_SQLITE;
+	m->function_limit = FUNCTION_LIMIT_SQLITE;
 	trigger_put_body(m, a->c, a->t, trigger, stored);
-	m->plain = PLAIN_NONE;
+	m->function_limit = FUNCTION_LIMIT_NONE;
 	/* A body that the planner cannot translate is left to SQLite, unless it calls a function
 	 * that SQLite lacks. */
 	if (m->uncovered &&
-	    !define_is_plain(slice_of(trigger->sql.p + trigger->body->at, trigger->body->n))) {
+	    !define_is_portable(slice_of(trigger->sql.p + trigger->body->at, trigger->body->n))) {
 		m->uncovered = false;
 		emit_unsupported(m, REASON_UNSUPPORTED_IN_TRIGGER,
 				 "'functions that SQLite lacks in triggers'");

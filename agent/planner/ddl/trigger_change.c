@@ -1,6 +1,6 @@
 /* A trigger's changes of other tables. */
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/ddl/plain.h"
+#include "agent/planner/ddl/portable.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/stored.h"
 
@@ -13,7 +13,7 @@ bool trigger_put_expression(struct emit *m, struct slice text)
 	struct slice sql;
 	const struct ast *x = define_parse_expression(m, text, &sql);
 
-	return x && define_plain(m, NULL, x);
+	return x && define_portable(m, NULL, x);
 }
 
 static bool put_when(struct emit *m, struct slice when, bool more)
@@ -57,7 +57,7 @@ static bool is_broken(const struct emit *m, const struct ast *x)
 static bool put_wrapped(struct emit *m, const char *before, const struct ast *x, const char *after)
 {
 	emit_put(m, before);
-	bool ok = define_plain(m, NULL, x);
+	bool ok = define_portable(m, NULL, x);
 	emit_put(m, after);
 	return ok;
 }
@@ -92,7 +92,7 @@ bool trigger_put_stored(struct emit *m, const struct my_table *t, const struct m
 	char after[16];
 
 	if (column->flags & MY_FREE)
-		return define_plain(m, NULL, x);
+		return define_portable(m, NULL, x);
 	if (is_literal(x)) {
 		m->lax = true;
 		emit_stored(m, x, t, column, 0);
@@ -106,14 +106,14 @@ bool trigger_put_stored(struct emit *m, const struct my_table *t, const struct m
 		return true;
 	}
 	if (my_type_keyed(type))
-		return x->kind == AST_NULL && define_plain(m, NULL, x);
+		return x->kind == AST_NULL && define_portable(m, NULL, x);
 	if (type.base == MY_DATE || type.base == MY_DATETIME || type.base == MY_TIMESTAMP)
 		return put_moment(m, type, x);
 	if (type.base == MY_DECIMAL || (my_type_whole(type) && is_broken(m, x))) {
 		snprintf(after, sizeof after, ",%d)", type.base == MY_DECIMAL ? type.scale : 0);
 		return put_wrapped(m, "round(", x, after);
 	}
-	return my_type_text(type) ? define_plain_shown(m, x) : define_plain(m, NULL, x);
+	return my_type_text(type) ? define_portable_shown(m, x) : define_portable(m, NULL, x);
 }
 
 /* `name`: the column's; NULL: it is the one at `place`. */
@@ -125,7 +125,7 @@ static bool put_value(struct emit *m, const struct my_table *t, const struct ast
 	if (column < t->columns_n)
 		return trigger_put_stored(m, t, &t->columns[column], x);
 	if (!name)
-		return define_plain(m, NULL, x);
+		return define_portable(m, NULL, x);
 	emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'field list'", (int)name->text.n,
 		  (const char *)name->text.p);
 	return false;
@@ -259,7 +259,7 @@ static bool put_insert(struct emit *m, const struct catalog *c, const struct ast
 
 	if (!rows && !set && !when.n && !ast_find(x, AST_UPSERT)) {
 		put_into(m, x, ast_find(x, AST_NAMES));
-		bool ok = define_plain_query(m, ast_find_query(x));
+		bool ok = define_portable_query(m, ast_find_query(x));
 		emit_put(m, "; ");
 		return ok;
 	}
@@ -295,7 +295,7 @@ static bool put_change(struct emit *m, const struct catalog *c, const struct ast
 	m->scope = &scope;
 	bool ok = !set || put_assignments(m, &t->table, set->first);
 	emit_put(m, where ? " WHERE " : "");
-	ok = ok && (!where || define_plain(m, NULL, where->first)) && put_when(m, when, where);
+	ok = ok && (!where || define_portable(m, NULL, where->first)) && put_when(m, when, where);
 	m->scope = NULL;
 	emit_put(m, "; ");
 	return ok;

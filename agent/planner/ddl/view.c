@@ -390,9 +390,9 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 	view_names_begin(m, query, c->database);
 	struct slice sql = term_print(m, queries_resolve(m, query, &columns));
 	struct slice text = view_names_end(m, query);
-	if (emit_ok(m) && !define_is_plain(sql)) {
+	if (emit_ok(m) && !define_is_portable(sql)) {
 		size_t at = m->out->len;
-		if (!define_plain_query(m, query))
+		if (!define_portable_query(m, query))
 			put_apology(m, columns.n);
 		sql = emit_take(m, at);
 	}

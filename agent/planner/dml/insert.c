@@ -86,13 +86,13 @@ static void tell_rows(struct emit *m, const struct insert *in, const struct ast 
 	uint32_t n = rows ? ast_count(rows) : ast_find(x, AST_SET) != NULL;
 
 	m->d->records = n;
-	if (ignores && !upserts && n && !m->plain)
+	if (ignores && !upserts && n && !m->function_limit)
 		m->d->skips = skip_reason(in);
 	if (n == 1 || (ignores && !n))
 		return;
 	if (!upserts && (n || x->word != W_REPLACE))
 		m->d->info = n ? INFO_GIVEN : INFO_TAKEN;
-	else if (!m->plain && !m->checked && !ast_find(x, AST_RETURNING))
+	else if (!m->function_limit && !m->checked && !ast_find(x, AST_RETURNING))
 		m->d->info = INFO_TALLIED;
 }
 

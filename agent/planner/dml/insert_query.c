@@ -34,7 +34,7 @@ static size_t put_value(struct emit *m, struct insert *in, const struct plan_col
 		v.term = TERM(m, "my_exact(%)", v);
 	else
 		v = convert_settle(m, v);
-	if (!m->plain && !(to->flags & MY_FREE))
+	if (!m->function_limit && !(to->flags & MY_FREE))
 		v = convert_for_column(m, v, &to->type);
 	if (my_type_moment(to->type) && clock_unwanted(m) && !m->lax &&
 	    m->c->session->variables->defaults.compat)

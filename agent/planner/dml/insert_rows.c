@@ -307,7 +307,7 @@ static uint32_t first_numbered_row(struct emit *m, const struct insert *in, cons
 {
 	uint32_t row = 1;
 
-	if (in->numbered == UINT32_MAX || in->offers_ids || !may_divide(in) || m->plain ||
+	if (in->numbered == UINT32_MAX || in->offers_ids || !may_divide(in) || m->function_limit ||
 	    in->x->flags & AST_F_IGNORE)
 		return 0;
 	for (const struct ast *r = rows->first; r; r = r->next, row++) {
@@ -370,7 +370,7 @@ bool insert_closes_up(const struct emit *m, const struct insert *in, const struc
 {
 	uint32_t numbered = my_table_numbered(in->table);
 
-	if (m->plain || in->wrapped || numbered == UINT32_MAX ||
+	if (m->function_limit || in->wrapped || numbered == UINT32_MAX ||
 	    define_rowid(in->table) != numbered || checks || insert_has_one_row(in) ||
 	    in->x->word != W_INSERT || ast_find(in->x, AST_RETURNING) || in->columns_n == 0 ||
 	    !(in->x->flags & AST_F_IGNORE || ast_find(in->x, AST_UPSERT)))

@@ -77,7 +77,7 @@ void insert_select_named(struct emit *m, struct insert *in, const struct ast *qu
 {
 	const struct ast *upsert = ast_find(in->x, AST_UPSERT);
 
-	if (!upsert || m->plain || !query || query->kind != AST_SELECT ||
+	if (!upsert || m->function_limit || !query || query->kind != AST_SELECT ||
 	    !ast_find(query, AST_FROM) || query->flags & AST_F_DISTINCT || select_is_grouped(query))
 		return;
 	for (const struct ast *a = upsert->first; a; a = a->next)

@@ -230,7 +230,7 @@ static bool is_stamp(const struct emit *m, const struct my_column *c)
 
 static const struct term *stamp(struct emit *m, const struct my_column *c)
 {
-	return m->plain ? term_word(m, define_now(c->type)) : clock_now(m, c->type.scale);
+	return m->function_limit ? term_word(m, define_now(c->type)) : clock_now(m, c->type.scale);
 }
 
 void stored_now(struct emit *m, const struct my_column *column)
@@ -465,8 +465,8 @@ struct typed stored_default(struct emit *m, const struct my_table *t,
 			  (int)column->name.n, (const char *)column->name.p);
 	v.term = term_take(m, at);
 	v.type = scope_column_of(t, column).type;
-	v.utc = !m->plain && clock_shifts(m, column);
-	return m->plain || column->flags & MY_FREE ? v : convert_to_key(m, v);
+	v.utc = !m->function_limit && clock_shifts(m, column);
+	return m->function_limit || column->flags & MY_FREE ? v : convert_to_key(m, v);
 }
 
 /* DEFAULT, or DEFAULT(name) */
@@ -485,7 +485,7 @@ static void put_default(struct emit *m, const struct ast *name, const struct my_
 	m->lax &= !name || !m->c->session->variables->defaults.compat;
 	struct typed v = stored_default(m, t, name ? &t->columns[i] : column);
 	m->lax = lax;
-	if (name && !m->plain && !(column->flags & MY_FREE))
+	if (name && !m->function_limit && !(column->flags & MY_FREE))
 		emit_term(m, converted(m, v, t, column, row));
 	else
 		emit_term(m,
@@ -619,7 +619,7 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
 	if (column->flags & MY_AUTO_INCREMENT) {
 		emit_put(m, "NULL");
 	} else if (column->flags & MY_HAS_DEFAULT && column->value.p) {
-		if (define_is_now(column) && !m->plain &&
+		if (define_is_now(column) && !m->function_limit &&
 		    (column->type.base == MY_DATETIME || column->type.base == MY_TIMESTAMP))
 			stored_now(m, column);
 		else if (column->flags & MY_DEFAULT_IS_SQL)

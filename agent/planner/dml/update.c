@@ -285,7 +285,7 @@ static void write_update(struct emit *m, const struct ast *x)
 		return;
 	}
 
-	uint32_t shifted = m->plain ? UINT32_MAX : shift_column(&row, x);
+	uint32_t shifted = m->function_limit ? UINT32_MAX : shift_column(&row, x);
 	bool keeps_time = shifted != UINT32_MAX && my_type_moment(t->table.columns[shifted].type);
 	/* Triggers would fire for both steps, and see a key that no row ever has. */
 	if (keeps_time ? rules

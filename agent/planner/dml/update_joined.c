@@ -214,7 +214,7 @@ static void see_assigned(struct emit *m, struct scope_table *t, const struct ast
 
 	if (emit_has_mode(m, MODE_SIMULTANEOUS_ASSIGNMENT))
 		return;
-	if (seen->is_view && !(stored->flags & MY_FREE) && !m->plain)
+	if (seen->is_view && !(stored->flags & MY_FREE) && !m->function_limit)
 		v = convert_decode(m, convert_to_key(m, v));
 	c->as = term_print(m, v.term);
 }
@@ -270,7 +270,7 @@ static const struct term *value_of(struct emit *m, const struct ast *a,
 	size_t at = m->out->len;
 
 	m->by_row = !m->stored && !m->locals && m->statement->kind == AST_UPDATE;
-	if (x->kind == AST_DEFAULT && x->first && !m->plain)
+	if (x->kind == AST_DEFAULT && x->first && !m->function_limit)
 		emit_term(m, stored_resolve(m, x, t->base.table, to, 0));
 	else
 		stored_assigned(m, x, t->base.table, to);

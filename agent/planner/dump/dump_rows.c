@@ -120,7 +120,7 @@ struct slice dump_rows_loading(struct emit *m, const struct my_table *t)
 	uint32_t n = t->columns_n;
 	struct value v;
 
-	if (m->stored || m->locals || m->plain || !any_has_classes(t))
+	if (m->stored || m->locals || m->function_limit || !any_has_classes(t))
 		return slice_str("");
 	if (variables_get(m->c->session->variables, slice_str(DUMP_ROWS_VARIABLE), &v) &&
 	    v.type == VALUE_TEXT && v.s.n > n && v.s.p[n] == ' ' &&

@@ -43,7 +43,7 @@ struct typed clock_local(struct emit *m, struct typed t)
 {
 	if (!t.utc)
 		return t;
-	t.utc = t.plain = false;
+	t.utc = t.bare = false;
 	return VALUE(m, t, "my_shift_tz(%,'+00:00',%)", t, zone(m));
 }
 
@@ -281,7 +281,7 @@ static struct typed to_unix(struct emit *m, const struct ast *x)
 		return VALUE(m, typed_of(MY_BIGINT), "my_unix_timestamp(%)", clock_now(m, 0));
 
 	struct typed a = clock_sure(m, clock_date(m, resolve_raw(m, x->first)), false);
-	const uint8_t *point = a.literal && a.plain && x->first->text.p
+	const uint8_t *point = a.literal && a.bare && x->first->text.p
 				       ? memchr(x->first->text.p, '.', x->first->text.n)
 				       : NULL;
 	struct moment moment;

@@ -53,7 +53,7 @@ struct typed collate_text(const struct emit *m)
 	/* The connection's collation is not used in a view, which must give every session the same
 	 * rows. Nor with a table that has SQLite's rules: expressions of its columns have no type
 	 * whose collation could take precedence. */
-	if (!m->plain && (!m->views || m->collation) && !m->older)
+	if (!m->function_limit && (!m->views || m->collation) && !m->older)
 		t.type.collation = collate_id(m, collate_connection(m));
 	t.type.legacy = emit_is_legacy(m);
 	return t;
@@ -108,12 +108,12 @@ struct typed collate_resolve(struct emit *m, const struct ast *x)
 	if (!c)
 		emit_fail(m, 1273, "HY000", "Unknown collation: '%.*s'",
 			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
-	if (c && !m->plain)
+	if (c && !m->function_limit)
 		check_charset(m, x->first, t, c);
 	if (!typed_is_text(t))
 		t = typed_with(typed_of(MY_VARCHAR), convert_to_text(m, t).term);
 	t.coercion = 0;
-	t.literal = t.plain = false;
+	t.literal = t.bare = false;
 	t.type.legacy = emit_is_legacy(m);
 	if (c)
 		collate_warn(m, t.type.collation = collate_id(m, c->id));
@@ -240,7 +240,7 @@ bool collate_folds(struct typed a, struct typed b)
 
 bool collate_has_index(struct typed t)
 {
-	return t.column && t.plain && t.column->flags & MY_FIRST_IN_KEY;
+	return t.column && t.bare && t.column->flags & MY_FIRST_IN_KEY;
 }
 
 /* Can the legacy column's index serve a comparison by SQLite's own collation? `folding`: the
@@ -367,7 +367,7 @@ static void impose(struct typed *t, struct typed from)
 		return;
 	collate_copy(t, from);
 	t->coercion = 0;
-	t->literal = t->plain = false;
+	t->literal = t->bare = false;
 }
 
 void collate_share(struct typed *subject, struct operands others)

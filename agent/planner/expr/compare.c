@@ -93,7 +93,7 @@ static struct typed to_comparable(struct emit *m, struct typed t, struct typed o
 					      : convert_to_number(m, clock_local(m, t));
 	r.node = t.node;
 	r.not_null = t.not_null;
-	r.literal = r.plain = r.incomparable = false;
+	r.literal = r.bare = r.incomparable = false;
 	return r;
 }
 
@@ -433,7 +433,7 @@ static struct typed is(struct emit *m, const struct ast *x, bool where)
 
 struct typed compare_where(struct emit *m, const struct ast *x)
 {
-	bool ours = x->kind == AST_OP && !m->plain;
+	bool ours = x->kind == AST_OP && !m->function_limit;
 
 	if (ours && (x->word == W_AND || x->word == W_OR))
 		return operator_logic(m, x, compare_where);

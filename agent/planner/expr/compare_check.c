@@ -348,7 +348,7 @@ static struct typed number_as_bound(struct emit *m, struct typed t, struct typed
 {
 	bool fails = is_strict_write(m) && m->c->session->variables->defaults.rejects;
 
-	if (t.literal || t.plain || t.incomparable || m->in_rule || !emit_is_corrected(m))
+	if (t.literal || t.bare || t.incomparable || m->in_rule || !emit_is_corrected(m))
 		return t;
 	m->warns |= !fails;
 	return VALUE(m, t, "my_date_bound(%,%,%)", t, with.type.base != MY_DATE, fails);
@@ -358,7 +358,8 @@ struct typed compare_require_time(struct emit *m, struct typed t, struct typed w
 {
 	bool time = with.type.base == MY_TIME;
 
-	if (!my_type_moment(with.type) || (with.column && with.column->flags & MY_FREE) || m->plain)
+	if (!my_type_moment(with.type) || (with.column && with.column->flags & MY_FREE) ||
+	    m->function_limit)
 		return t;
 	if (my_type_number(t.type) && t.type.base != MY_YEAR && !time)
 		return number_as_bound(m, t, with);

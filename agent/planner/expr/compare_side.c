@@ -279,7 +279,7 @@ static const struct term *literal_moment(struct emit *m, const struct ast *x, st
 /* Is it a short decimal that always is the nearest real? */
 static bool is_exact_decimal(const struct emit *m, struct typed t)
 {
-	if (!my_type_may_be_misread(t.type) || (t.literal && t.plain) || is_free(t))
+	if (!my_type_may_be_misread(t.type) || (t.literal && t.bare) || is_free(t))
 		return false;
 	return typed_is_kept(t) ? constant_is_exact_for(m, t.type)
 				: constant_is_exact_in_expression(m);
@@ -368,7 +368,7 @@ static const struct term *literal(struct emit *m, const struct ast *x, struct ty
 
 bool compare_holds_moments(struct typed t)
 {
-	return t.column && t.plain && my_type_moment(t.type);
+	return t.column && t.bare && my_type_moment(t.type);
 }
 
 /* Whether date or time column `t` is at least as precise as `with`, which is then converted. */
@@ -471,7 +471,7 @@ static const char *as_text(struct typed t, struct typed with)
 
 static bool is_misread(struct emit *m, struct typed t, struct typed with)
 {
-	const struct ast *x = t.literal && t.plain ? t.node : NULL;
+	const struct ast *x = t.literal && t.bare ? t.node : NULL;
 
 	if (is_exact_decimal(m, with) && t.digits)
 		return false; /* its nearest real could be that of a shorter number */
@@ -542,7 +542,8 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 	if (form && way >= AS_NUMBERS && way <= AS_ORDERED && !(m->strict && is_short_bytes(m, t)))
 		v = convert_from_bytes(m, v);
 	/* my_as_decimal() keeps all digits, and does not read '09:30:00' as a time. */
-	if (typed_is_text(t) && with.keyed && with.type.length - with.type.scale < 35 && !m->plain)
+	if (typed_is_text(t) && with.keyed && with.type.length - with.type.scale < 35 &&
+	    !m->function_limit)
 		v.term = TERM(m, m->strict ? "my_as_decimal(%,65,30,1)" : "my_as_decimal(%,65,30)",
 			      v);
 	/* MySQL rounds no number here, and a time only for a column. */
@@ -588,7 +589,7 @@ struct typed compare_json_key(struct emit *m, struct typed t)
 
 struct typed compare_with_any(struct emit *m, struct typed t)
 {
-	if (!(typed_is_number(t) || my_type_moment(t.type)) || m->plain)
+	if (!(typed_is_number(t) || my_type_moment(t.type)) || m->function_limit)
 		return t;
 	if (typed_is_number(t))
 		t.way = typed_is_double(t) ? AS_DOUBLES : AS_ORDERED;
@@ -611,7 +612,7 @@ struct typed compare_side(struct emit *m, struct typed t, struct typed with)
 		fitted = literal(m, x, with);
 	if (fitted) {
 		t = x->kind == AST_TEXT ? collate_literal(m, x) : typed_of(MY_BIGINT);
-		t.literal = t.plain = t.not_null = t.small = true;
+		t.literal = t.bare = t.not_null = t.small = true;
 		return typed_with(
 			t,
 			with.way ? compare_convert(m, typed_with(typed_of(MY_BIGINT), fitted), with)
@@ -660,8 +661,8 @@ const struct term *compare_left(struct emit *m, struct typed left, struct typed 
 	if (compare_way(left, right) == AS_TEXTS ||
 	    (left.param && right.param && collate_folds(left, right))) {
 		collate_mix(m, left, right, operation);
-		collation = (orders(operation) && !m->plain ? collate_of_range : collate_of)(left,
-											     right);
+		collation = (orders(operation) && !m->function_limit ? collate_of_range
+								     : collate_of)(left, right);
 	}
 	if (compare_converts(m, left, right))
 		left = compare_convert(m, left, right);

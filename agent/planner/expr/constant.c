@@ -14,9 +14,9 @@
 bool constant_is_exact_for(const struct emit *m, struct my_type type)
 {
 	if (type.base == MY_DECIMAL && type.corrected)
-		return !m->plain;
-	return (type.base == MY_DOUBLE || my_type_spills(type)) && !type.legacy && !m->plain &&
-	       emit_is_revised(m);
+		return !m->function_limit;
+	return (type.base == MY_DOUBLE || my_type_spills(type)) && !type.legacy &&
+	       !m->function_limit && emit_is_revised(m);
 }
 
 bool constant_is_exact_in_expression(const struct emit *m)
@@ -164,7 +164,7 @@ static struct typed introduced(struct emit *m, const struct ast *x)
 
 	struct typed t = constant_resolve(m, value);
 	/* A stored definition is UTF-8, whatever its introducers say. */
-	bool stored = m->plain || m->older || m->views || m->stored;
+	bool stored = m->function_limit || m->older || m->views || m->stored;
 	if (value->kind == AST_TEXT && (stored || slice_is_ascii(value->text))) {
 		const struct my_collation *c =
 			stored ? NULL : variables_charset(m->c->session->variables, x->text);
@@ -226,7 +226,7 @@ struct typed constant_resolve(struct emit *m, const struct ast *x)
 	case AST_TRUE:
 	case AST_FALSE:
 		t = x->kind == AST_NULL ? typed_of(MY_NULL) : typed_truth(true);
-		t.literal = t.plain = true;
+		t.literal = t.bare = true;
 		return typed_with(t, term_word(m, x->kind == AST_NULL	? "NULL"
 						  : x->kind == AST_TRUE ? "1"
 									: "0"));

@@ -21,7 +21,7 @@ struct typed convert_from_key(struct emit *m, struct typed t)
 {
 	if (!t.keyed)
 		return t;
-	t.keyed = t.plain = false;
+	t.keyed = t.bare = false;
 	return VALUE(m, t, "my_exact(%)",
 		     my_type_spills(t.type) ? term_first_operand(t.term) : t.term);
 }
@@ -35,7 +35,7 @@ static struct typed read_exactly(struct emit *m, struct typed literal)
 {
 	if (!constant_is_exact_in_expression(m))
 		return literal;
-	literal.plain = false;
+	literal.bare = false;
 	return VALUE(m, literal, "my_exact('%')", literal);
 }
 
@@ -58,7 +58,7 @@ struct typed convert_settle(struct emit *m, struct typed t)
 
 struct typed convert_mark(struct emit *m, struct typed t)
 {
-	bool marks = t.type.base == MY_DECIMAL && typed_is_long(t) && !m->plain;
+	bool marks = t.type.base == MY_DECIMAL && typed_is_long(t) && !m->function_limit;
 
 	return marks ? VALUE(m, t, "my_exact(%)", t) : t;
 }
@@ -70,7 +70,7 @@ struct typed convert_to_argument(struct emit *m, struct typed t)
 		t.digits = false;
 	} else if (constant_is_misread_decimal(m, t)) {
 		t = read_exactly(m, t);
-	} else if (t.column && t.plain && typed_is_long(t)) {
+	} else if (t.column && t.bare && typed_is_long(t)) {
 		t.term = TERM(m, "my_exact(%)", t);
 	} else if (typed_is_double(t) && !t.marked) { /* 2.5e0 is no decimal */
 		t.term = TERM(m, typed_is_single(t) ? "my_single(%)" : "my_double(%)", t);
@@ -135,7 +135,7 @@ struct typed convert_to_number(struct emit *m, struct typed t)
 		r = convert_to_argument(m, parameter_as_number(m, t));
 	}
 	r.not_null = t.not_null;
-	r.plain = r.literal = r.small = false;
+	r.bare = r.literal = r.small = false;
 	return r;
 }
 
@@ -144,7 +144,7 @@ static const struct term *open_text(struct emit *m, struct typed t)
 {
 	const struct term *text = TERM(m, "my_fixed(my_add(%,my_fixed(0,%)))", t, t.type.scale);
 
-	return t.plain ? TERM(m, "iif(typeof(%) IN ('integer','real'),%,%)", t, text, t) : text;
+	return t.bare ? TERM(m, "iif(typeof(%) IN ('integer','real'),%,%)", t, text, t) : text;
 }
 
 struct typed convert_to_text(struct emit *m, struct typed t)

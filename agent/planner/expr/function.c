@@ -266,7 +266,7 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 	char database[SQL_NAMESPACE_MAX];
 	uint32_t given_n = 0, wanted_n = 0;
 
-	if (!in.n || in.n >= sizeof database || m->plain || (m->stored && !m->locals))
+	if (!in.n || in.n >= sizeof database || m->function_limit || (m->stored && !m->locals))
 		return false;
 	slice_copy(in, database, sizeof database);
 	uint64_t schema = m->d->schema;

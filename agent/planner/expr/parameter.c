@@ -16,7 +16,7 @@
 
 static bool is_returned(const struct emit *m)
 {
-	return m->d->kind == PLAN_READ && !m->plain && m->scope && m->scope->listing &&
+	return m->d->kind == PLAN_READ && !m->function_limit && m->scope && m->scope->listing &&
 	       m->select == m->statement;
 }
 
@@ -89,7 +89,7 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x)
 		if (x->number < s->params_n && as_sent(m, &s->params[x->number], &t))
 			return t;
 	}
-	t.param = t.plain = true;
+	t.param = t.bare = true;
 	collate_copy(&t, collate_text(m));
 	return t;
 }
@@ -104,8 +104,8 @@ static const struct param *param_of(const struct emit *m, const struct ast *x)
 
 static bool is_untyped(const struct emit *m, struct typed t)
 {
-	return t.param && t.plain && t.node && t.node->kind == AST_PARAM && !lift_is(t.node) &&
-	       !m->plain;
+	return t.param && t.bare && t.node && t.node->kind == AST_PARAM && !lift_is(t.node) &&
+	       !m->function_limit;
 }
 
 static bool is_sent_as_blob(const struct param *p)
@@ -233,7 +233,7 @@ struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type wi
 	const struct ast *x = t.node;
 
 	if (!x || x->kind != AST_CALL || !my_type_number(with) || my_type_number(t.type) ||
-	    m->plain || !call_is(x, "LEAST GREATEST"))
+	    m->function_limit || !call_is(x, "LEAST GREATEST"))
 		return t;
 	for (const struct ast *a = x->first; a; a = a->next)
 		if (a->kind != AST_PARAM || lift_is(a))

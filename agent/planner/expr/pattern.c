@@ -36,7 +36,7 @@ static const struct term *glob(struct emit *m, struct slice pattern)
 static bool is_glob(const struct emit *m, const struct ast *x, struct typed text)
 {
 	return x->first->kind == AST_COLUMN && x->first->next->kind == AST_TEXT &&
-	       !x->first->next->next && !(m->modes & PARSE_NO_BACKSLASH_ESCAPES) && text.plain &&
+	       !x->first->next->next && !(m->modes & PARSE_NO_BACKSLASH_ESCAPES) && text.bare &&
 	       typed_is_text(text) && text.type.legacy && !collate_folds(text, collate_text(m));
 }
 
@@ -139,7 +139,7 @@ struct typed pattern_regexp_like(struct emit *m, const struct ast *x)
 		     pattern_regexp(m, TERM(m, "%%", s.flags, s.pattern), s.folds), s.folds);
 }
 
-bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
+bool pattern_regexp_with_match_type(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	bool instr = call_is(x, "REGEXP_INSTR"), substr = call_is(x, "REGEXP_SUBSTR");
 	const struct ast *how = instr || substr || call_is(x, "REGEXP_REPLACE") ? x->first : NULL;
@@ -226,7 +226,7 @@ static struct typed of_strings(struct emit *m, const struct ast *x)
 			     folds);
 	}
 	if ((decides(text, pattern) || (pattern.coercion < 4 && decides(pattern, text))) &&
-	    !m->plain) {
+	    !m->function_limit) {
 		text = byte_letters(m, text);
 		pattern = byte_letters(m, pattern);
 	}

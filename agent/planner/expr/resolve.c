@@ -1,6 +1,6 @@
 #include "agent/planner/expr/resolve.h"
 
-#include "agent/planner/ddl/plain.h"
+#include "agent/planner/ddl/portable.h"
 #include "agent/planner/ddl/view_names.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
@@ -67,9 +67,9 @@ struct typed resolve_column(struct emit *m, const struct scope_table *table,
 {
 	bool is_view = c->table && c->table->is_view;
 	struct typed t = {.term = scope_term(m, table, c),
-			  .type = m->plain ? my_type(MY_UNKNOWN)
-					   : c->type, /* nothing is converted */
-			  .plain = !c->as.p,
+			  .type = m->function_limit ? my_type(MY_UNKNOWN)
+						    : c->type, /* nothing is converted */
+			  .bare = !c->as.p,
 			  .declared = !c->widened,
 			  .not_null = c->flags & MY_NOT_NULL,
 			  .quotient = c->inner && c->inner->quotient,
@@ -165,7 +165,7 @@ static struct typed choice(struct emit *m, const struct ast *x)
 	}
 	for (uint32_t i = 0; i < values.n; i++) {
 		struct typed test = operand ? case_side(m, tests.of[i], subject) : tests.of[i];
-		test.plain &= !once; /* a column must take the form of the subject */
+		test.bare &= !once; /* a column must take the form of the subject */
 		if (operand)
 			test = once ? compare_side(m, test, subject)
 				    : compare_pair(m, S_EQ, case_side(m, subject, test), test);
@@ -208,7 +208,8 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	return cast_to(m, t, type);
 }
 
-/* Is the node written the same way with and without m->plain? Others go through define_plain(). */
+/* Is the node written the same way with and without a function limit? Others go through
+ * define_portable(). */
 static bool is_plain(const struct emit *m, const struct ast *x)
 {
 	const struct ast *row = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
@@ -250,8 +251,8 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 		emit_uncovered(m);
 	if (!emit_ok(m))
 		return t;
-	if (m->plain && !is_plain(m, x)) {
-		if (!define_plain(m, NULL, x))
+	if (m->function_limit && !is_plain(m, x)) {
+		if (!define_portable(m, NULL, x))
 			emit_uncovered(m);
 		return typed_with(t, term_take(m, at));
 	}
@@ -373,7 +374,7 @@ struct typed resolve_json(struct emit *m, const struct ast *x)
 
 static struct typed tested(struct emit *m, const struct ast *x)
 {
-	return x->kind == AST_MATCH && !m->plain ? match_condition(m, x) : resolve(m, x);
+	return x->kind == AST_MATCH && !m->function_limit ? match_condition(m, x) : resolve(m, x);
 }
 
 struct typed resolve_truth(struct emit *m, const struct ast *x)

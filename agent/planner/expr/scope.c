@@ -554,7 +554,7 @@ const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 			scope_column(m, s, key ? key : column, ret_table);
 		if (found && is_hidden(m, s, column, found))
 			continue;
-		if (found && s->grouped && !m->plain)
+		if (found && s->grouped && !m->function_limit)
 			return in_group(m, s, column, *ret_table, found);
 		if (found || !emit_ok(m))
 			return found;

@@ -15,7 +15,7 @@ static bool has_one_row(const struct emit *m, const struct ast *query)
 	const struct ast *limit = ast_find(query, AST_LIMIT), *items = ast_find(query, AST_ITEMS);
 	/* Without mysql_compat, ORDER BY alone means the first row, as in SQLite. */
 	bool takes_first = !limit && ast_find(query, AST_ORDER) &&
-			   (!m->c->session->variables->defaults.compat || m->plain);
+			   (!m->c->session->variables->defaults.compat || m->function_limit);
 	if (!ast_find(query, AST_FROM) || takes_first ||
 	    (limit && limit->first->kind == AST_INTEGER && limit->first->text.n == 1 &&
 	     *limit->first->text.p <= '1'))
@@ -75,7 +75,7 @@ struct typed subquery_resolve(struct emit *m, const struct ast *x)
 	struct plan_columns columns;
 	const struct wish wish = {.named = !only,
 				  .only = only || may_repeat(x->first),
-				  .merged = !m->plain && keeps_digits(x->first)};
+				  .merged = !m->function_limit && keeps_digits(x->first)};
 	const struct term *query = queries_resolve_as(m, x->first, &wish, &columns);
 	struct typed t = typed_result(only_column(m, &columns));
 

@@ -42,7 +42,7 @@ struct typed typed_constant(enum my_base base, size_t length)
 {
 	struct typed t = typed_of(base);
 
-	t.literal = t.plain = t.not_null = true;
+	t.literal = t.bare = t.not_null = true;
 	t.type.length = (uint32_t)length;
 	if (my_type_binary(t.type))
 		t.coercion = 4; /* as of any string */
@@ -91,7 +91,7 @@ bool typed_is_single(struct typed t)
 
 bool typed_is_kept(struct typed t)
 {
-	const struct scope_column *c = t.plain ? t.column : NULL;
+	const struct scope_column *c = t.bare ? t.column : NULL;
 
 	return c && c->column && !(c->table && c->table->is_view);
 }
@@ -263,7 +263,7 @@ struct typed typed_common(struct typed a, struct typed b)
 	t.dated = t.dated && (b.dated || typed_is_null(b));
 	t.quotient = t.type.base == MY_DECIMAL && (a.quotient || b.quotient);
 	t.fraction = is_any_number(t) && (a.fraction || b.fraction);
-	t.literal = t.plain = t.param = t.digits = t.hex = t.truth = t.marked = t.small = false;
+	t.literal = t.bare = t.param = t.digits = t.hex = t.truth = t.marked = t.small = false;
 	t.column = NULL;
 	t.table = NULL;
 	t.utc = t.keyed = false;
@@ -285,7 +285,7 @@ struct typed typed_result(struct typed t)
 		t.type.values = NULL;
 	}
 	t.type.zerofill = false;
-	t.literal = t.plain = t.param = t.truth = t.small = false;
+	t.literal = t.bare = t.param = t.truth = t.small = false;
 	t.column = NULL;
 	t.table = NULL;
 	return t;

@@ -13,7 +13,7 @@ struct typed {
 	bool literal;  /* a single number or string */
 	bool truth;    /* a comparison or a condition: 1, 0 or NULL */
 	bool param;    /* a parameter itself */
-	bool plain;    /* a literal, parameter or column, without a function around it */
+	bool bare;     /* a literal, parameter or column, without a function around it */
 	bool digits;   /* a literal with more digits than SQLite's numbers have */
 	bool marked;   /* a function's result, marked as a DOUBLE for other functions */
 	bool quotient; /* with more digits than it shows */

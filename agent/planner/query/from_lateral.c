@@ -177,13 +177,14 @@ struct transport {
 
 static struct transport transport_of(const struct emit *m, struct my_type t)
 {
-	if (!m->plain && my_type_binary(t))
+	if (!m->function_limit && my_type_binary(t))
 		return (struct transport){"my_hex(%)", "my_unhex(%)"};
-	if (!m->plain && typed_is_large((struct typed){.type = t}))
+	if (!m->function_limit && typed_is_large((struct typed){.type = t}))
 		return (struct transport){"my_digits(%)", "my_unsigned(%)"};
-	if (!m->plain && t.base == MY_DOUBLE)
+	if (!m->function_limit && t.base == MY_DOUBLE)
 		return (struct transport){"my_as_char(my_double(%))", "my_double(%)"};
-	return (struct transport){"%", !m->plain && union_has_forms(t) ? "my_exact(%)" : "%"};
+	return (struct transport){"%",
+				  !m->function_limit && union_has_forms(t) ? "my_exact(%)" : "%"};
 }
 
 struct scope_table *lateral_query(struct emit *m, const struct ast *x, const struct scope *before,

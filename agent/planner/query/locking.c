@@ -27,7 +27,8 @@ bool locking_skips(const struct emit *m, const struct ast *x)
 {
 	const struct ast *lock = ast_find(x, AST_LOCK);
 
-	return lock && lock->flags & AST_F_SKIP_LOCKED && !m->plain && ast_find(x, AST_FROM);
+	return lock && lock->flags & AST_F_SKIP_LOCKED && !m->function_limit &&
+	       ast_find(x, AST_FROM);
 }
 
 /* FOR UPDATE OF a, b */

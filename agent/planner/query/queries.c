@@ -25,7 +25,8 @@ const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
 	const struct term *query = queries_resolve_as(m, x, &w, ret_columns);
 	m->scope = outer;
 	/* Else SQLite would calculate its values wherever they are used. */
-	if (x->kind == AST_SELECT && !m->plain && function_is_random(ast_find(x, AST_ITEMS)))
+	if (x->kind == AST_SELECT && !m->function_limit &&
+	    function_is_random(ast_find(x, AST_ITEMS)))
 		query = queries_once(m, query);
 	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++)
 		for (uint32_t k = 0; k < i; k++)
@@ -121,7 +122,7 @@ void queries_around(struct emit *m, const struct ast *x,
 		bool is_target =
 			target->kind == AST_TABLE && !target->next && queries_uses(target, c->name);
 		bool repeated = queries_uses(x, c->name) > queries_uses(c->query, c->name) + 1;
-		if (m->plain || is_target || (repeated && function_is_random(with)))
+		if (m->function_limit || is_target || (repeated && function_is_random(with)))
 			emit_uncovered(m);
 		((struct scope_cte *)c)->with = clause;
 	}

@@ -26,7 +26,7 @@ static bool key_of(struct emit *m, const struct scope_table *table, const struct
 {
 	struct range_key k = {.table = table, .column = c};
 
-	if (m->plain || !(c->flags & MY_FIRST_IN_KEY) || !my_type_text(c->type))
+	if (m->function_limit || !(c->flags & MY_FIRST_IN_KEY) || !my_type_text(c->type))
 		return false;
 	k.typed = resolve_column(m, table, c);
 	if (!spelling_place(m, k.typed, &k.place) || !begins_index(k.place.table, k.place.column) ||

@@ -147,7 +147,7 @@ static struct typed united(struct emit *m, struct typed t, struct my_type all)
 		t.quotient = false; /* a double has all its digits */
 		t.term = TERM(m, typed_is_single(t) ? "my_single(%)" : "my_double(%)",
 			      convert_settle(m, t));
-		t.plain = t.digits = false;
+		t.bare = t.digits = false;
 		return all.scale < MY_SCALE_NONE ? VALUE(m, t, "my_round(%,%)", t, all.scale) : t;
 	}
 	if (my_type_moment(t.type) && my_type_moment(all) && all.base != MY_DATE &&
@@ -164,7 +164,7 @@ static struct typed narrowed(struct emit *m, struct typed t, struct my_type to)
 	bool finer =
 		t.type.base >= MY_DECIMAL && t.type.base <= MY_DOUBLE && t.type.scale > to.scale;
 
-	if (m->plain || m->older)
+	if (m->function_limit || m->older)
 		return t;
 	if (finer && my_type_whole(to))
 		return VALUE(m, r, "my_signed(%)", t);
@@ -195,21 +195,21 @@ static struct typed in_one_form(const struct select *s, struct typed t, const st
 	struct emit *m = s->m;
 	bool compared = all && s->wish.compared;
 	struct my_type type = compared ? *all : t.type;
-	bool unifies = !m->plain && union_has_forms(type) &&
+	bool unifies = !m->function_limit && union_has_forms(type) &&
 		       (compared || (s->x->flags & AST_F_DISTINCT && typed_is_long(t)));
 
-	if (s->wish.compared && t.type.base == MY_FLOAT && t.plain)
+	if (s->wish.compared && t.type.base == MY_FLOAT && t.bare)
 		t.term = TERM(m, "my_single(%)", t);
 	else if (unifies && type.open_scale && !typed_is_kept(t))
 		t.term = TERM(m, "my_number(%)", t);
 	else if (unifies && !type.open_scale)
 		t.term = TERM(m, "my_exact(my_fixed(%,%))", t, type.scale);
-	else if (t.plain && t.column && all && union_has_forms(*all))
+	else if (t.bare && t.column && all && union_has_forms(*all))
 		t.term = TERM(m, "+%",
 			      t); /* or its affinity would convert the other parts' decimals */
 	else
 		return t;
-	t.plain = false;
+	t.bare = false;
 	return t;
 }
 
@@ -221,7 +221,7 @@ static const char *collation_of_item(const struct select *s, struct typed t,
 
 	if (!(s->x->flags & AST_F_DISTINCT || s->wish.compared) || !typed_is_text(t))
 		return "";
-	compared.plain &= !s->wish.compared; /* other parts may have trailing spaces */
+	compared.bare &= !s->wish.compared; /* other parts may have trailing spaces */
 	if (s->wish.compared && all)
 		collate_copy(&compared, (struct typed){.type = *all});
 	if (compared.type.collation != t.type.collation)
@@ -244,8 +244,8 @@ static struct typed as_bytes(const struct select *s, struct typed t)
 	struct emit *m = s->m;
 	bool marked = typed_is_text(t) && t.coercion == 0 && t.type.collation == COLLATION_BINARY;
 
-	if (m->plain || m->older || !(s->wish.named || s->wish.united) ||
-	    !(marked || (my_type_binary(t.type) && !t.plain)))
+	if (m->function_limit || m->older || !(s->wish.named || s->wish.united) ||
+	    !(marked || (my_type_binary(t.type) && !t.bare)))
 		return t;
 	t.type.base = marked ? MY_VARBINARY : t.type.base;
 	return VALUE(m, t, "CAST(% AS BLOB)", t);
@@ -274,7 +274,7 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 		t.term = TERM(m, "iif(count(*)<0,NULL,%)", t);
 
 	/* SQLite names a column after itself; everything else needs an alias. */
-	bool has_name = t.term == s->resolved[i].term && t.column && t.plain &&
+	bool has_name = t.term == s->resolved[i].term && t.column && t.bare &&
 			slice_eq_nocase(name, t.column->name);
 	const struct term *alias = s->wish.rolled ? TERM(m, " AS `%`", i + 1)
 				   : s->wish.named && !has_name

@@ -70,7 +70,7 @@ struct typed outer_tied(struct emit *m, struct typed t)
 	if (!s || !s->ties)
 		return t;
 	s->select->needs_row = !s->tables;
-	t.plain = t.literal = false;
+	t.bare = t.literal = false;
 	return VALUE(m, t, "iif(typeof(%)<>'',%,NULL)",
 		     s->tables ? scope_term(m, s->tables, s->tables->columns)
 			       : term_word(m, "` one`"),
@@ -111,7 +111,7 @@ const struct term *outer_again(struct select *s, const struct term *from)
 	struct emit *m = s->m;
 	const struct scope *outer = s->scope.outer;
 
-	if (!outer || s->wish.apart || m->plain || m->locals ||
+	if (!outer || s->wish.apart || m->function_limit || m->locals ||
 	    !(function_is_random(s->x) || assigned_used(m, s->x)))
 		return from;
 	while (outer && !outer->tables)

@@ -113,7 +113,7 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	if (order && item->x && (s->apart || sorts_apart(s, i) || sorts_as_stored(s, i)))
 		return resolve_sorted(m, item->x).term;
 	s->by_texts |= sorts_apart(s, i);
-	if (order && !s->values && !m->plain && sorts_apart(s, i))
+	if (order && !s->values && !m->function_limit && sorts_apart(s, i))
 		return by_united(s, i);
 	if (!order && item->x && (typed_is_long(t) || typed_is_json(m, t)) &&
 	    !assigned_within(item->x))

@@ -272,7 +272,8 @@ void spelling_row(struct emit *m, const struct my_table *t, struct slice *values
 }
 
 /* `a`,substr(`b`,1,3),…: to group by, or for the error. */
-static void put_parts(struct emit *m, const struct my_table *t, const struct my_key *key, bool told)
+static void put_parts(struct emit *m, const struct my_table *t, const struct my_key *key,
+		      bool displayed)
 {
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		const struct my_part *part = &key->parts[i];
@@ -283,7 +284,7 @@ static void put_parts(struct emit *m, const struct my_table *t, const struct my_
 			emit_insert(m, at, "substr(");
 			emit_printf(m, ",1,%u)", part->length);
 		}
-		if (told)
+		if (displayed)
 			define_show(m, at, c);
 		else if (is_text(c))
 			emit_put(m, collate_order((struct typed){.type = c->type}));

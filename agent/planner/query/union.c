@@ -139,7 +139,7 @@ static const struct ast *last_distinct(const struct emit *m, const struct ast *c
 {
 	const struct ast *last = NULL;
 
-	for (const struct ast *b = compound->first; b && !m->plain; b = b->next) {
+	for (const struct ast *b = compound->first; b && !m->function_limit; b = b->next) {
 		if (b->kind == AST_BRANCH && b->word != W_UNION)
 			return NULL;
 		if (b->kind == AST_BRANCH && !(b->flags & AST_F_ALL))

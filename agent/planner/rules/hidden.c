@@ -152,7 +152,8 @@ const struct ast *hidden_for(struct emit *m, const struct ast *x)
 	const struct scope *s = m->scope;
 	struct slice sql;
 
-	if (!m->has_hidden || !s || s->clause != CLAUSE_WHERE || m->locals || m->plain || !x->first)
+	if (!m->has_hidden || !s || s->clause != CLAUSE_WHERE || m->locals || m->function_limit ||
+	    !x->first)
 		return x;
 	for (const struct scope_table *t = s->tables; t; t = t->next) {
 		for (const struct scope_column *c = t->columns; c < t->columns + t->columns_n;

@@ -83,7 +83,7 @@ struct slice rules_script_update(struct emit *m, const struct my_table *t,
 struct emit rules_enter(struct emit *m, struct plan *scratch);
 void rules_leave(struct emit *m, const struct emit *inner);
 /* Writes the check if SQLite's own functions can evaluate it. */
-bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expression);
+bool rules_put_portable(struct emit *m, const struct my_table *t, struct slice expression);
 /* The condition of a trigger that rules_inline.c can replace. */
 void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word event);
 /* The condition of an UPDATE trigger, which corrections must not fire. */

@@ -30,7 +30,7 @@ void rules_leave(struct emit *m, const struct emit *inner)
 		memcpy(m->d->database, inner->d->database, sizeof m->d->database);
 }
 
-bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expression)
+bool rules_put_portable(struct emit *m, const struct my_table *t, struct slice expression)
 {
 	struct plan scratch;
 	struct emit inner = rules_enter(m, &scratch);
@@ -45,7 +45,7 @@ bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expr
 
 	rules_leave(m, &inner);
 	struct slice sql = emit_take(m, at);
-	if (!emit_ok(m) || !define_is_plain(sql))
+	if (!emit_ok(m) || !define_is_portable(sql))
 		return false;
 	emit_slice(m, sql);
 	return true;
@@ -134,7 +134,7 @@ static void put_checks(struct rule_program *p)
 	rules_expand(p);
 	for (uint32_t i = 0; rules_next_check(p->row.table, &i, &c);) {
 		size_t at = m->out->len;
-		if (rules_put_plain(m, p->row.table, c.expression)) {
+		if (rules_put_portable(m, p->row.table, c.expression)) {
 			buf_cut(m->out, at);
 			continue;
 		}

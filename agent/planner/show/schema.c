@@ -186,7 +186,7 @@ void schema_write(struct schema_rows *r)
 {
 	struct emit *m = r->m;
 	/* 0.1.0 nodes have only SQLite's collations. */
-	const char *folding = m->plain ? " COLLATE NOCASE AS " : " COLLATE my_ci AS ";
+	const char *folding = m->function_limit ? " COLLATE NOCASE AS " : " COLLATE my_ci AS ";
 
 	r->wanted |= 1; /* COUNT(*) needs a column, and outer_tie() uses the first */
 	emit_put(m, "(SELECT ");

@@ -227,7 +227,7 @@ static int plan_again(struct plan *d, const struct rewrite *r, const struct plan
 static int copy(struct plan *d, const struct rewrite *r, const struct plan_context *c,
 		struct err *e)
 {
-	struct lexer l = lexer_of(buf_slice(&r->out), r->l.plain_backslash);
+	struct lexer l = lexer_of(buf_slice(&r->out), r->l.literal_backslash);
 	int rc = translate_next(d, &l, c->session, e);
 
 	for (size_t at = 0; rc == 1 && at < r->more.len; at++) {

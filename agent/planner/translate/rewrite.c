@@ -15,7 +15,7 @@ static void take(struct rewrite *r)
 void rewrite_init(struct rewrite *r, const struct lexer *l, const struct plan_context *c)
 {
 	*r = (struct rewrite){.l = *l, .c = c};
-	r->l.plain_backslash = c->session->variables->modes & MODE_NO_BACKSLASH_ESCAPES;
+	r->l.literal_backslash = c->session->variables->modes & MODE_NO_BACKSLASH_ESCAPES;
 	buf_init(&r->out, PLAN_SQL_BYTES_MAX);
 	buf_init(&r->more, PLAN_SQL_BYTES_MAX);
 	snprintf(r->database, sizeof r->database, "%s", c->session->database);

@@ -234,7 +234,7 @@ static bool has_alias(const struct rewrite *r, const struct lexeme *before_last)
 /* SQLite names a column by its text, which has to be the client's. */
 static void select_item(struct rewrite *r)
 {
-	struct lexer again = lexer_of(slice_of(r->tok.text.p, 0), r->l.plain_backslash);
+	struct lexer again = lexer_of(slice_of(r->tok.text.p, 0), r->l.literal_backslash);
 	struct lexeme before_last = {.kind = LEXEME_END}, t;
 	bool changed = r->changed;
 

@@ -92,7 +92,7 @@ static void put_text(struct translation *t)
 	struct buf value;
 
 	buf_init(&value, PLAN_SQL_BYTES_MAX);
-	lexeme_value(&t->tok, t->l.plain_backslash, &value);
+	lexeme_value(&t->tok, t->l.literal_backslash, &value);
 	put_value(t, value_text(buf_slice(&value)));
 	buf_done(&value);
 }
@@ -453,7 +453,7 @@ int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c
 	struct translation t = {.l = *l, .c = c, .d = d, .e = e};
 
 	plan_clear(d);
-	t.l.plain_backslash = c->variables->modes & MODE_NO_BACKSLASH_ESCAPES;
+	t.l.literal_backslash = c->variables->modes & MODE_NO_BACKSLASH_ESCAPES;
 	take(&t);
 	while (lexeme_is_symbol(&t.tok, ";"))
 		take(&t);

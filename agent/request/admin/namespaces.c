@@ -230,12 +230,12 @@ bool namespaces_are_named(const struct sql_request *q)
 {
 	struct sql_cursor cursor;
 	struct sql_statement s;
-	bool plain = q->flags & SQL_SCHEMA && !(q->flags & SQL_DEFINE);
+	bool unqualified = q->flags & SQL_SCHEMA && !(q->flags & SQL_DEFINE);
 
 	sql_cursor_init(&cursor, q);
 	while (sql_cursor_next(&cursor, &s) == 1) {
 		if (!(s.descriptor.traits & TRAIT_RESOLVED) &&
-		    (names_may_change(s.text, plain) || private_may_be_hidden(s.text)))
+		    (names_may_change(s.text, unqualified) || private_may_be_hidden(s.text)))
 			return true;
 	}
 	return false;

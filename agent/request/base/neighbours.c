@@ -24,7 +24,7 @@ struct neighbour_slot {
 	uint64_t asked_wall_us, asked_us; /* when the current request was sent */
 	/* Guarded by the lock: */
 	bool asking;
-	uint64_t told_ms; /* 0: never */
+	uint64_t reported_ms; /* 0: never */
 	struct neighbour said;
 };
 
@@ -154,10 +154,10 @@ static void on_answer(void *ctx, int status, struct slice body)
 	uint32_t id = s->said.id;
 	s->asking = false;
 	if (foreign) {
-		s->told_ms = clock_mono_ms();
+		s->reported_ms = clock_mono_ms();
 		s->said = (struct neighbour){.id = s->said.id, .foreign = its.id};
 	} else if (said && time_us > 0) {
-		s->told_ms = clock_mono_ms();
+		s->reported_ms = clock_mono_ms();
 		s->said.foreign = 0;
 		s->said.clock_ahead_us = (int64_t)time_us - (int64_t)wall_us;
 		s->said.unsure_us = took_us / 2;
@@ -199,7 +199,7 @@ static void hang_up(struct neighbour_slot *s)
 {
 	set_conn(s, NULL);
 	pthread_mutex_lock(&s->all->lock);
-	s->told_ms = 0;
+	s->reported_ms = 0;
 	s->said = (struct neighbour){0};
 	pthread_mutex_unlock(&s->all->lock);
 }
@@ -335,7 +335,7 @@ size_t neighbours_list(struct neighbours *nb, struct neighbour *ret_list)
 	pthread_mutex_lock(&nb->lock);
 	for (size_t i = 0; i < NEIGHBOURS_MAX; i++) {
 		const struct neighbour_slot *s = &nb->slots[i];
-		if (s->said.id && s->told_ms && now_ms < s->told_ms + FRESH_MS)
+		if (s->said.id && s->reported_ms && now_ms < s->reported_ms + FRESH_MS)
 			ret_list[n++] = s->said;
 	}
 	pthread_mutex_unlock(&nb->lock);

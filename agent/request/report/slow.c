@@ -5,7 +5,7 @@
 #include "agent/request/base/sessions.h"
 #include "common/log.h"
 
-#define TOLD_MS 100 /* minimum time between two lines */
+#define LOG_INTERVAL_MS 100 /* minimum time between two lines */
 
 void slow_look(const struct job *job)
 {
@@ -19,7 +19,7 @@ void slow_look(const struct job *job)
 	if (slow_us == 0 || r->took_us < slow_us || (!job->local && !job->call))
 		return;
 	atomic_fetch_add(&job->service->slow, 1);
-	if (!log_allowed_every(&limit, TOLD_MS, &left_out))
+	if (!log_allowed_every(&limit, LOG_INTERVAL_MS, &left_out))
 		return;
 	struct sql_statement first = sql_first_statement(&job->sql);
 	size_t shown = session_shown((const char *)first.text.p, first.text.n);

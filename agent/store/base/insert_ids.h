@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 struct insert_ids {
-	bool offered, offered_null, has_told;
-	int64_t largest, told;
+	bool offered, offered_null, has_given;
+	int64_t largest, given;
 	int64_t generated; /* the first generated id; 0: none */
 };
 

@@ -195,11 +195,11 @@ static int analyse(struct schema *s, struct statement *st, const struct sql_desc
 	if (code)
 		return code;
 	f->chooses &= target && count_unique_keys(target) > 1;
-	f->plain_insert = target && !queries && !f->ignores && !st->replaces &&
-			  !(target->relations->triggers >> SQLITE_INSERT & 1);
+	f->simple_insert = target && !queries && !f->ignores && !st->replaces &&
+			   !(target->relations->triggers >> SQLITE_INSERT & 1);
 	/* EXPLAIN and PRAGMA read no rows. */
 	f->explained |= sqlite3_stmt_isexplain(st->stmt) || (!queries && !target);
-	if (f->plain_insert || f->explained)
+	if (f->simple_insert || f->explained)
 		return 0;
 	code = footprint_tables(s, st, e);
 	return code || described || !queries ? code : footprint_rewrite(s, st->stmt, f, e);

@@ -57,9 +57,9 @@ struct finder {
 
 struct footprint {
 	bool query;
-	bool plain_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
-	bool ignores;	   /* it may skip rows because of keys */
-	uint32_t given_n;  /* … out of this many in VALUES; 0: the number is not known */
+	bool simple_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
+	bool ignores;	    /* it may skip rows because of keys */
+	uint32_t given_n;   /* … out of this many in VALUES; 0: the number is not known */
 	bool or_ignore, table_ignores; /* … by OR IGNORE; by a constraint's ON CONFLICT IGNORE */
 	bool upserts;
 	sqlite3_stmt *reporting; /* duplicates.h: the form that runs if it `ignores`; or NULL */

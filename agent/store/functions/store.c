@@ -162,20 +162,20 @@ static void last_id(sqlite3_context *c, int n, sqlite3_value **values)
 	int64_t id = argument_int(values[0]);
 
 	(void)n;
-	insert_ids()->has_told = true;
-	insert_ids()->told = id;
+	insert_ids()->has_given = true;
+	insert_ids()->given = id;
 	sqlite3_set_last_insert_rowid(sqlite3_context_db_handle(c), id);
 	if (!argument_null(values[0]))
 		sqlite3_result_int64(c, id);
 }
 
 /* my_last_id(): that id, or NULL. */
-static void told_id(sqlite3_context *c, int n, sqlite3_value **values)
+static void given_id(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)n;
 	(void)values;
-	if (insert_ids()->has_told)
-		sqlite3_result_int64(c, insert_ids()->told);
+	if (insert_ids()->has_given)
+		sqlite3_result_int64(c, insert_ids()->given);
 }
 
 /* my_id(x) is x, a row's value for AUTO_INCREMENT. my_id() is the first generated id, or NULL. */
@@ -210,8 +210,8 @@ static void check(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 const struct function_row store_functions[] = {
-	{"my_check", 3, check, NULL, false},	{"my_last_id", 1, last_id, NULL, true},
-	{"my_last_id", 0, told_id, NULL, true}, {"my_id", -1, row_id, NULL, true},
+	{"my_check", 3, check, NULL, false},	 {"my_last_id", 1, last_id, NULL, true},
+	{"my_last_id", 0, given_id, NULL, true}, {"my_id", -1, row_id, NULL, true},
 	{"my_if_fits", 4, store, "", false}, /* the value as it is, or NULL instead of an error */
-	{"my_store", 4, store, NULL, false},	{0},
+	{"my_store", 4, store, NULL, false},	 {0},
 };

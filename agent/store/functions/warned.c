@@ -18,30 +18,30 @@ static thread_local struct {
 	size_t bytes_n;
 	int64_t tally[3];
 	uint8_t bytes[WARNED_BYTES_MAX];
-} told;
+} recorded;
 
 void warned_forget(void)
 {
-	told.n = 0;
-	told.bytes_n = 0;
+	recorded.n = 0;
+	recorded.bytes_n = 0;
 }
 
 struct warned_mark warned_mark(void)
 {
-	return (struct warned_mark){told.n, told.bytes_n};
+	return (struct warned_mark){recorded.n, recorded.bytes_n};
 }
 
 void warned_cut(struct warned_mark mark)
 {
-	told.n = mark.n;
-	told.bytes_n = mark.bytes_n;
+	recorded.n = mark.n;
+	recorded.bytes_n = mark.bytes_n;
 }
 
 uint32_t warned_list(struct warned_mark mark, struct slice *ret_list)
 {
-	*ret_list = slice_of(told.bytes + mark.bytes_n,
-			     told.bytes_n > mark.bytes_n ? told.bytes_n - mark.bytes_n : 0);
-	return told.n > mark.n ? told.n - mark.n : 0;
+	*ret_list = slice_of(recorded.bytes + mark.bytes_n,
+			     recorded.bytes_n > mark.bytes_n ? recorded.bytes_n - mark.bytes_n : 0);
+	return recorded.n > mark.n ? recorded.n - mark.n : 0;
 }
 
 bool warned_since(struct warned_mark mark, struct err *ret)
@@ -61,12 +61,12 @@ bool warned_since(struct warned_mark mark, struct err *ret)
 
 void warned_mute(bool muted)
 {
-	told.muted = muted;
+	recorded.muted = muted;
 }
 
 bool warned_is_muted(void)
 {
-	return told.muted;
+	return recorded.muted;
 }
 
 static void add(uint8_t level, unsigned number, const char *fmt, va_list ap)
@@ -74,16 +74,16 @@ static void add(uint8_t level, unsigned number, const char *fmt, va_list ap)
 	char text[ERR_TEXT_MAX];
 	struct buf b;
 
-	if (told.muted || ++told.n > WARNED_MAX)
+	if (recorded.muted || ++recorded.n > WARNED_MAX)
 		return;
 	vsnprintf(text, sizeof text, fmt, ap);
 	buf_init(&b, 2 * sizeof text);
 	wire_u8(&b, level);
 	wire_u16(&b, (uint16_t)number);
 	wire_str(&b, text);
-	if (buf_ok(&b) && b.len <= sizeof told.bytes - told.bytes_n) {
-		memcpy(told.bytes + told.bytes_n, b.data, b.len);
-		told.bytes_n += b.len;
+	if (buf_ok(&b) && b.len <= sizeof recorded.bytes - recorded.bytes_n) {
+		memcpy(recorded.bytes + recorded.bytes_n, b.data, b.len);
+		recorded.bytes_n += b.len;
 	}
 	buf_done(&b);
 }
@@ -113,11 +113,11 @@ static void warned(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	(void)values;
-	if (!told.n)
+	if (!recorded.n)
 		return;
-	buf_init(&b, sizeof told.bytes + sizeof told.n);
-	wire_u32(&b, told.n);
-	buf_append(&b, told.bytes, told.bytes_n);
+	buf_init(&b, sizeof recorded.bytes + sizeof recorded.n);
+	wire_u32(&b, recorded.n);
+	buf_append(&b, recorded.bytes, recorded.bytes_n);
 	sqlite3_result_blob64(c, b.data, buf_ok(&b) ? b.len : 0, SQLITE_TRANSIENT);
 	buf_done(&b);
 	warned_forget();
@@ -125,15 +125,15 @@ static void warned(sqlite3_context *c, int n, sqlite3_value **values)
 
 void warned_tally(int64_t inserted, int64_t changed, int64_t same)
 {
-	told.tally[0] = inserted;
-	told.tally[1] = changed;
-	told.tally[2] = same;
+	recorded.tally[0] = inserted;
+	recorded.tally[1] = changed;
+	recorded.tally[2] = same;
 }
 
 static void tally(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)n;
-	sqlite3_result_int64(c, told.tally[(uint64_t)sqlite3_value_int64(values[0]) % 3]);
+	sqlite3_result_int64(c, recorded.tally[(uint64_t)sqlite3_value_int64(values[0]) % 3]);
 }
 
 const struct function_row warned_functions[] = {

@@ -44,8 +44,8 @@ struct lock {
 	uint64_t name;
 	struct lock_owner *owner;
 	struct lock *next, *next_owned;
-	/* The owner's records before it first changed the object, and its plain reads before its
-	 * last locking read of it. */
+	/* The owner's records before it first changed the object, and its non-locking reads before
+	 * its last locking read of it. */
 	struct lock_moment at;
 	uint8_t modes, object;
 	bool written;

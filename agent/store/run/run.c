@@ -626,8 +626,8 @@ static int run_with_effects(struct run *run, const struct sql_statement *q, stru
 	int code = run_hooks.dispatch(run, q, e);
 	if (code || run->writes || brief(run) || !(q->descriptor.traits & TRAIT_EFFECTS))
 		return code;
-	x->given_id = insert_ids()->told;
-	x->has_given_id = insert_ids()->has_told;
+	x->given_id = insert_ids()->given;
+	x->has_given_id = insert_ids()->has_given;
 	x->warnings_n = warned_list(earlier, &x->warnings);
 	/* Without effects, the receiver would decode last_rowid with legacy_done_unpack(). */
 	if (!sql_effects_are_empty(x) || run->inserted)

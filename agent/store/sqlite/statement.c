@@ -163,7 +163,7 @@ void statement_cache_done(struct statement_cache *cache)
 void statement_script_init(struct statement_script *s, struct slice text)
 {
 	*s = (struct statement_script){.text = text};
-	buf_init(&s->plain, LITERALS_TEXT_MAX);
+	buf_init(&s->parameterized, LITERALS_TEXT_MAX);
 	buf_init(&s->literals, 2 * LITERALS_TEXT_MAX);
 }
 
@@ -171,7 +171,7 @@ void statement_script_done(struct statement_script *s)
 {
 	free(s->copy);
 	s->copy = NULL;
-	buf_done(&s->plain);
+	buf_done(&s->parameterized);
 	buf_done(&s->literals);
 }
 
@@ -333,17 +333,17 @@ static int prepare_next(struct connection *c, struct statement_script *s, uint64
 }
 
 /* The same statement without its literals. NULL: that is not possible. */
-static struct statement *next_plain(struct connection *c, struct statement_script *s)
+static struct statement *next_parameterized(struct connection *c, struct statement_script *s)
 {
 	struct slice text = s->text;
 	struct statement *st;
 	struct err ignored;
 	int32_t offset;
 
-	s->literals_n = literals_take(text, &s->plain, &s->literals);
+	s->literals_n = literals_take(text, &s->parameterized, &s->literals);
 	if (!s->literals_n)
 		return NULL;
-	s->text = buf_slice(&s->plain);
+	s->text = buf_slice(&s->parameterized);
 	uint64_t hash = cache_hash(&c->cache, s->text);
 	st = cache_find(&c->cache, s->text, hash);
 	if (st)
@@ -375,7 +375,7 @@ static int find_next(struct connection *c, struct statement_script *s,
 		if (st)
 			s->ended = true;
 		else if (!s->verbatim)
-			st = next_plain(c, s);
+			st = next_parameterized(c, s);
 	}
 	*ret_statement = st;
 	return st || s->ended ? 0 : prepare_next(c, s, hash, ret_statement, ret_offset, e);

@@ -121,7 +121,7 @@ struct statement_script {
 	/* literals.h: the parameters of the text's only statement; 0: it has those of the request
 	 */
 	uint32_t literals_n;
-	struct buf literals, plain; /* their values, and the text without them */
+	struct buf literals, parameterized; /* their values, and the text without them */
 };
 void statement_script_init(struct statement_script *s, struct slice text);
 void statement_script_done(struct statement_script *s);

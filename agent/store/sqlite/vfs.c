@@ -77,7 +77,7 @@ static int end_wait(int rc)
 	return rc;
 }
 
-static bool told_full(void)
+static bool reported_full(void)
 {
 	store_vfs_full *full = atomic_load_explicit(&is_full, memory_order_relaxed);
 
@@ -155,7 +155,7 @@ static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
 	}
 	pacing.unsynced_bytes += (size_t)n;
 
-	if (told_full() && before(f)->xFileSize(f, &size) == SQLITE_OK && at + n > size)
+	if (reported_full() && before(f)->xFileSize(f, &size) == SQLITE_OK && at + n > size)
 		return SQLITE_FULL;
 	if (table_of(f)->may_lose_writes && faults->loses_write())
 		return SQLITE_OK;
@@ -262,7 +262,7 @@ static int open_file(const char *name, sqlite3_file *f, int flags, int *ret_flag
 	bool makes = name && (flags & SQLITE_OPEN_CREATE) && access(name, F_OK) != 0;
 
 	f->pMethods = NULL;
-	if (makes && told_full())
+	if (makes && reported_full())
 		return SQLITE_FULL;
 	int rc = system_vfs->xOpen(system_vfs, name, f, flags, ret_flags);
 	if (rc != SQLITE_OK)

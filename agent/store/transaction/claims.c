@@ -343,7 +343,7 @@ static int before(struct claim *k, struct err *e)
 /* Whether the rows and keys in the write set are all that a successful statement depends on. */
 static bool is_exact(const struct claim *k, bool has_rows)
 {
-	return k->footprint->plain_insert ||
+	return k->footprint->simple_insert ||
 	       (footprint_is_point(k->footprint) && !k->missed && has_rows);
 }
 

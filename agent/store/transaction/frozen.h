@@ -5,7 +5,7 @@
  * thread nor leadership. Its first step freezes what SQLite has committed; the caller waits until
  * that is new enough. Every answer's index is the namespace's newest entry in the snapshot.
  *
- * A step with a context adds the transaction's own rows (plain.h). They go into an overlay
+ * A step with a context adds the transaction's own rows (nonlocking.h). They go into an overlay
  * (overlay.h), on which all later queries run. Rows of tables that the snapshot lacks are dropped.
  *
  * A snapshot ends with ROLLBACK, with the client's next one, or by the time limits of transactions.

@@ -49,7 +49,7 @@ static uint64_t tables_needed(struct run *run, const struct statement *st)
 	uint64_t parents = 0;
 	struct err ignored;
 
-	if (!f->plain_insert)
+	if (!f->simple_insert)
 		return footprint_is_point(f) && (st->kind == STATEMENT_WRITE ||
 						 run->r->sql->flags & SQL_LOCK)
 			       ? 0

@@ -8,7 +8,8 @@
  *   - An AUTOINCREMENT table's counter is raised.
  *   - A rowid that MySQL's clients cannot see is shifted in the records. The request's changes are
  *     then undone and applied from these. In a table without a primary key, the rowids of deleted
- *     rows are skipped too, since only the rowid tells a snapshot's rows from newer ones (plain.h).
+ *     rows are skipped too, since only the rowid tells a snapshot's rows from newer ones
+ * (nonlocking.h).
  *   - Otherwise a placeholder row with the largest rowid is inserted, and deleted right after. This
  *     is done for statements that only insert and neither read the table nor replace rows, into
  *     tables without triggers for which such a row can be made.

@@ -13,7 +13,7 @@
 #include "agent/store/transaction/inspect.h"
 #include "agent/store/transaction/large.h"
 #include "agent/store/transaction/partial.h"
-#include "agent/store/transaction/plain.h"
+#include "agent/store/transaction/nonlocking.h"
 #include "agent/store/transaction/ranges.h"
 #include "agent/store/transaction/regenerate.h"
 #include "agent/store/transaction/reserve.h"
@@ -463,7 +463,8 @@ static int run_on_writer(struct transaction *t, struct store_request *r, uint64_
 
 	if (offload_is_back(r))
 		return offload_take_step(t, r, e);
-	int code = r->sql->flags & SQL_PLAIN && !r->offload ? plain_read(t, r, &done, e) : 0;
+	int code =
+		r->sql->flags & SQL_NONLOCKING && !r->offload ? nonlocking_read(t, r, &done, e) : 0;
 	if (code || done || (r->status = planned_check(r->sql, t->ns->defined, &r->err)))
 		return code;
 	for (bool all = !fresh || !partial_is_worthwhile(t), again = true; again && !code;

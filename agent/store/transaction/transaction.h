@@ -19,18 +19,18 @@
  *     that the cluster has not committed yet (lock/history.h) is held until it has (early.h).
  *     Losing leadership ends all transactions.
  *
- * PLAIN READS take no locks. What they see depends on the level (common/proto/isolation.h):
+ * NON-LOCKING READS take no locks. What they see depends on the level (common/proto/isolation.h):
  *
  *   - READ COMMITTED: the latest commits. That is a linearizable read on the client's node, or a
- *     read on the writer once the transaction has written or locked (plain.h).
+ *     read on the writer once the transaction has written or locked (nonlocking.h).
  *   - REPEATABLE READ: one snapshot, which the client's node takes at the first read, at the
  *     leader's confirmed commit index (frozen.h). The leader hears of the transaction only when it
  *     writes or locks. From then on it gets the reads that may concern those writes. It answers
  *     them if their tables are unchanged, and otherwise sends the transaction's rows, to be laid
- *     over the snapshot (plain.h). The client's node passes its reads on with the next step.
+ *     over the snapshot (nonlocking.h). The client's node passes its reads on with the next step.
  *     Overwriting a row that was read and has changed since is an ERR_CONFLICT (validate.h).
  *   - SERIALIZABLE: the same, and every step locks and guards all that it uses. COMMIT checks that
- *     each plain read would still give the same result. The transaction could then have run
+ *     each non-locking read would still give the same result. The transaction could then have run
  *     entirely at its COMMIT, or, if it only read, at its snapshot; so the log's order is a serial
  *     order.
  *   - Native: a snapshot on the leader until the first write (view.h), then the newest state.

@@ -1,9 +1,9 @@
 /* Checks a transaction's earlier reads against the newest state.
  *
- * The client's node sends the plain reads as a log: each query with a hash of its result. A read or
- * a guard is checked by running it again on the writer, with exactly those of the transaction's
- * records applied that it saw the first time. That is needed only if one of its tables has changed.
- * What cannot be repeated, or not within VALIDATE_MS_MAX, counts as changed.
+ * The client's node sends the non-locking reads as a log: each query with a hash of its result. A
+ * read or a guard is checked by running it again on the writer, with exactly those of the
+ * transaction's records applied that it saw the first time. That is needed only if one of its
+ * tables has changed. What cannot be repeated, or not within VALIDATE_MS_MAX, counts as changed.
  *
  * Errors: ERR_CONFLICT must end the transaction. Others come from the connection, and may leave the
  * namespace broken.

@@ -4,11 +4,11 @@
 
 #include <string.h>
 
-struct lexer lexer_of(struct slice sql, bool plain_backslash)
+struct lexer lexer_of(struct slice sql, bool literal_backslash)
 {
 	return (struct lexer){.p = sql.p,
 			      .end = sql.n ? sql.p + sql.n : sql.p,
-			      .plain_backslash = plain_backslash};
+			      .literal_backslash = literal_backslash};
 }
 
 static enum lexeme_kind kind_of(enum word word, struct slice text)
@@ -40,7 +40,7 @@ static enum lexeme_kind kind_of(enum word word, struct slice text)
 	}
 }
 
-static const struct parse_options *options(bool plain_backslash)
+static const struct parse_options *options(bool literal_backslash)
 {
 	static const struct parse_options both[] = {
 		{.modes = PARSE_SQLITE_TOKENS, .version = LEXER_VERSION},
@@ -48,12 +48,12 @@ static const struct parse_options *options(bool plain_backslash)
 		 .version = LEXER_VERSION},
 	};
 
-	return &both[plain_backslash];
+	return &both[literal_backslash];
 }
 
 struct lexeme lexer_next(struct lexer *l)
 {
-	struct my_lexer s = {l->p, l->p, l->end, options(l->plain_backslash), l->executable};
+	struct my_lexer s = {l->p, l->p, l->end, options(l->literal_backslash), l->executable};
 
 	if (l->p == l->end)
 		return (struct lexeme){.kind = LEXEME_END, .text = {l->p, 0}};
@@ -99,9 +99,9 @@ bool lexeme_names(const struct lexeme *t)
 	return t->kind == LEXEME_WORD || t->kind == LEXEME_NAME || t->kind == LEXEME_DOUBLE;
 }
 
-void lexeme_value(const struct lexeme *t, bool plain_backslash, struct buf *ret_value)
+void lexeme_value(const struct lexeme *t, bool literal_backslash, struct buf *ret_value)
 {
-	struct my_lexer s = {.begin = t->text.p, .o = options(plain_backslash)};
+	struct my_lexer s = {.begin = t->text.p, .o = options(literal_backslash)};
 	struct my_token quoted = {.word = S_TEXT, .n = (uint32_t)t->text.n};
 
 	if (t->kind != LEXEME_NAME && t->kind != LEXEME_TEXT && t->kind != LEXEME_DOUBLE) {

@@ -35,10 +35,10 @@ struct lexeme {
 struct lexer {
 	const uint8_t *p, *end;
 	bool executable; /* inside an executable comment */
-	bool plain_backslash;
+	bool literal_backslash;
 };
 
-struct lexer lexer_of(struct slice sql, bool plain_backslash);
+struct lexer lexer_of(struct slice sql, bool literal_backslash);
 struct lexeme lexer_next(struct lexer *l);
 struct lexeme lexer_peek(const struct lexer *l);
 
@@ -50,7 +50,7 @@ bool lexeme_in(const struct lexeme *t, const char *words);
 /* Is it a name, bare or in any quotes? */
 bool lexeme_names(const struct lexeme *t);
 /* The content of a name or text: without quotes, doubled quotes and escapes. */
-void lexeme_value(const struct lexeme *t, bool plain_backslash, struct buf *ret_value);
+void lexeme_value(const struct lexeme *t, bool literal_backslash, struct buf *ret_value);
 /* The same for short names; false if it does not fit. */
 bool lexeme_copy(const struct lexeme *t, char *ret_name, size_t size);
 

@@ -203,7 +203,7 @@ static int tell(struct adding *a, struct err *e)
 	rc = members_change(a->plan.cli, &r, &answer, e);
 	json_decref(answer);
 	/* After any other error, the cluster may still add the member. */
-	a->half.told = rc != ERR_REFUSED && rc != ERR_INVALID && rc != ERR_AUTH;
+	a->half.announced = rc != ERR_REFUSED && rc != ERR_INVALID && rc != ERR_AUTH;
 	return rc;
 }
 

@@ -193,7 +193,7 @@ static bool lists_keys(const json_t *list, const void *ctx)
 static const struct replacement_step {
 	int (*act)(const struct cluster_conf *c, struct found_dir *f,
 		   const struct regain_plan *plan, struct err *e);
-	enum regain_step told;
+	enum regain_step reported;
 	unsigned method;
 	bool (*is_done)(const json_t *response, const void *plan);
 	const char *doing, *done;
@@ -210,11 +210,11 @@ static int take_step(const struct node_replacement *r, const struct replacement_
 		     struct regain_plan *plan, struct err *e)
 {
 	/* A node that rejoins has no links to lose, and refuses its own old key at once. */
-	bool waits = !r->rejoins || s->told == REGAIN_COMMIT;
+	bool waits = !r->rejoins || s->reported == REGAIN_COMMIT;
 	int rc = 0;
 
 	fprintf(stderr, "%s\n", s->doing);
-	plan->step = r->rejoins ? REGAIN_REJOIN : s->told;
+	plan->step = r->rejoins ? REGAIN_REJOIN : s->reported;
 	for (size_t i = 0; rc == 0 && i < r->n; i++)
 		rc = s->act(r->conf, r->nodes[i], plan, e);
 	for (size_t i = 0; rc == 0 && waits && i < r->n; i++) {

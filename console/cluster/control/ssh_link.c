@@ -28,15 +28,15 @@ int ssh_link_wait(int fd, short events, uint64_t deadline_ms, struct err *e)
 static void say_once(const char *host, const char *why)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	static char told[CONF_NODES_MAX][CONF_TEXT_MAX];
-	static unsigned told_n;
+	static char reported[CONF_NODES_MAX][CONF_TEXT_MAX];
+	static unsigned reported_n;
 	bool is_new = true;
 
 	pthread_mutex_lock(&lock);
-	for (unsigned i = 0; i < told_n; i++)
-		is_new &= strcmp(told[i], host) != 0;
-	if (is_new && told_n < CONF_NODES_MAX)
-		snprintf(told[told_n++], sizeof told[0], "%s", host);
+	for (unsigned i = 0; i < reported_n; i++)
+		is_new &= strcmp(reported[i], host) != 0;
+	if (is_new && reported_n < CONF_NODES_MAX)
+		snprintf(reported[reported_n++], sizeof reported[0], "%s", host);
 	if (is_new)
 		fprintf(stderr, "drover: using the ssh program to reach %s: %s\n", host, why);
 	pthread_mutex_unlock(&lock);

@@ -119,7 +119,7 @@ static void *follow(void *ctx)
 {
 	const struct timespec again = {AGAIN_MS / 1000, 0};
 	struct log_follower *f = ctx;
-	bool told = false;
+	bool printed = false;
 
 	for (;;) {
 		struct ssh_link *link;
@@ -132,11 +132,11 @@ static void *follow(void *ctx)
 		}
 		if (rc && cli_interrupted())
 			break;
-		told &= f->from == before;
-		if (!told)
+		printed &= f->from == before;
+		if (!printed)
 			fprintf(stderr, "drover: the log of %s: %s; trying again\n", f->name,
 				e.text);
-		told = true;
+		printed = true;
 		nanosleep(&again, NULL);
 	}
 	follower_free(f);

@@ -49,7 +49,7 @@ struct saving {
 	uint64_t begin_us, end_us;
 };
 
-static void told(void *ctx, uint64_t done, uint64_t all)
+static void on_progress(void *ctx, uint64_t done, uint64_t all)
 {
 	struct saving *s = ctx;
 	double seconds = (double)(clock_mono_us() - s->begin_us) / 1e6;
@@ -162,7 +162,7 @@ static int fetch(struct saving *s, struct err *e)
 		.min_index = s->min_index,
 		.path = s->part,
 		.interrupted = cli_interrupted,
-		.told = told,
+		.on_progress = on_progress,
 		.ctx = s,
 	};
 	int rc = 0;

@@ -14,8 +14,8 @@
 
 static void tell(const struct copy_rows *m, const char *what, const char *name, uint64_t rows)
 {
-	if (m->o.told)
-		m->o.told(m->o.ctx, what, name, rows);
+	if (m->o.on_progress)
+		m->o.on_progress(m->o.ctx, what, name, rows);
 }
 
 static int count_row(void *ctx, struct copy_rows_table *t, enum copy_rows_state state,

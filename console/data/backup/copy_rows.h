@@ -91,7 +91,7 @@ struct copy_rows_options {
 	bool is_altered;
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
-	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
+	void (*on_progress)(void *ctx, const char *what, const char *name, uint64_t rows);
 	void *ctx;
 };
 

@@ -315,8 +315,8 @@ static int take_chunk(struct fetch *f, struct fetch_slot *s, const struct snapsh
 	f->done += f->raw.len;
 	f->heard_ms = clock_mono_ms();
 	f->why = (struct err){0};
-	if (f->o->told)
-		f->o->told(f->o->ctx, f->done, f->m.bytes);
+	if (f->o->on_progress)
+		f->o->on_progress(f->o->ctx, f->done, f->m.bytes);
 	return 0;
 }
 

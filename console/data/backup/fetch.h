@@ -18,7 +18,7 @@ struct fetch_options {
 	uint64_t min_index; /* the copy must hold at least this entry */
 	const char *path;   /* file to write to; it exists, and only the caller uses it */
 	bool (*interrupted)(void);
-	void (*told)(void *ctx, uint64_t done_bytes, uint64_t bytes); /* may be NULL */
+	void (*on_progress)(void *ctx, uint64_t done_bytes, uint64_t bytes); /* may be NULL */
 	void *ctx;
 };
 

@@ -80,8 +80,8 @@ static int pipe_row(struct pipe *p, struct err *e)
 			       p->t->name, SQL_REQUEST_BYTES_MAX >> 20);
 	content_add(p->sum, buf_slice(&p->row));
 	rc = sender_add(p->f->sender, buf_slice(&p->insert), p->values, width, e);
-	if (!rc && p->f->told && p->sum->rows % TELL_ROWS == 0)
-		p->f->told(p->f->ctx, p->t, p->sum->rows);
+	if (!rc && p->f->on_progress && p->sum->rows % TELL_ROWS == 0)
+		p->f->on_progress(p->f->ctx, p->t, p->sum->rows);
 	return rc;
 }
 

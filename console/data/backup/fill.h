@@ -9,13 +9,13 @@
 #include "console/data/backup/sender.h"
 
 /* Reports from time to time how many rows of this table have been sent. */
-typedef void fill_told(void *ctx, const struct layout_table *t, uint64_t rows);
+typedef void fill_progress(void *ctx, const struct layout_table *t, uint64_t rows);
 
 struct fill {
 	sqlite3 *db;
 	const struct layout *layout;
 	struct sender *sender;
-	fill_told *told;
+	fill_progress *on_progress;
 	void *ctx;
 	struct content *contents; /* one for each table of the layout, summed during sending */
 };

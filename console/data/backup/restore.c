@@ -30,8 +30,8 @@ struct restore {
 
 static void tell(const struct restore *r, const char *what, const char *name, uint64_t rows)
 {
-	if (r->o->told)
-		r->o->told(r->o->ctx, what, name, rows);
+	if (r->o->on_progress)
+		r->o->on_progress(r->o->ctx, what, name, rows);
 }
 
 static int run_one(struct restore *r, const char *what, const char *name, const char *sql,
@@ -307,7 +307,7 @@ static int fill_sequences(struct restore *r, struct err *e)
 	return rc ? rc : sent;
 }
 
-static void told_rows(void *ctx, const struct layout_table *t, uint64_t rows)
+static void on_rows_progress(void *ctx, const struct layout_table *t, uint64_t rows)
 {
 	tell(ctx, "rows of", t->name, rows);
 }
@@ -361,7 +361,7 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 		.db = r->db,
 		.layout = r->l,
 		.sender = r->sender,
-		.told = told_rows,
+		.on_progress = on_rows_progress,
 		.ctx = r,
 		.contents = r->contents,
 	};

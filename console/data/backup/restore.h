@@ -32,7 +32,7 @@ struct restore_options {
 	bool has_access;
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
-	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
+	void (*on_progress)(void *ctx, const char *what, const char *name, uint64_t rows);
 	void *ctx;
 };
 

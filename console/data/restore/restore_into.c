@@ -445,7 +445,7 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 		.run_triggers = cli_flag(o->cli, "run-triggers"),
 		.is_altered = o->is_altered,
 		.interrupted = cli_interrupted,
-		.told = o->told,
+		.on_progress = o->on_progress,
 		.ctx = o->ctx,
 	};
 	if (!rc && (mo.names_n || !cli_given(o->cli, "table")) &&

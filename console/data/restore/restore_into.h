@@ -13,7 +13,7 @@ struct restore_into {
 	const char *path;  /* the file that holds the rows */
 	const char *shown; /* how the user named the file */
 	const char *namespace;
-	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
+	void (*on_progress)(void *ctx, const char *what, const char *name, uint64_t rows);
 	void *ctx;
 	struct progress *progress;
 	unsigned user_shards; /* of the namespace; each is restored by a call of its own */

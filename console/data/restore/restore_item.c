@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void told(void *ctx, const char *what, const char *name, uint64_t rows)
+static void on_progress(void *ctx, const char *what, const char *name, uint64_t rows)
 {
 	struct restore_item *r = ctx;
 	double s = (double)(clock_mono_us() - r->begin_us) / 1e6;
@@ -315,7 +315,7 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 		.backup_time = r->stamped && !r->forward.dir[0] ? r->stamp.made_at : "",
 		.merged_us = merged_us(r),
 		.lacks_positions = r->lacks_positions,
-		.told = told,
+		.on_progress = on_progress,
 		.ctx = r,
 	};
 	bool was_there = r->target.objects > 0;
@@ -496,7 +496,7 @@ int restore_item_copy_rows(struct restore_item *r)
 				       .path = source(r),
 				       .shown = origin(r),
 				       .namespace = r->namespace,
-				       .told = told,
+				       .on_progress = on_progress,
 				       .ctx = r,
 				       .progress = &r->progress,
 				       .user_shards = shards_n,

@@ -152,7 +152,7 @@ static int take_columns(struct undo_tables *ts, struct undo_table *t, struct sql
 			t->primary.n++;
 		}
 		if (!add_column(t, name, type, value_get(&rows->values),
-				generated ? UNDO_COLUMN_GENERATED : UNDO_COLUMN_PLAIN))
+				generated ? UNDO_COLUMN_GENERATED : UNDO_COLUMN_ORDINARY))
 			return no_memory(e);
 	}
 	t->declared_n = t->width;
@@ -167,7 +167,7 @@ static int read_mysql_columns(struct undo_table *t, struct slice sql, struct err
 	int found = my_table_of_note(sql, slice_str(t->name), NULL, 0, &memory, &table, e);
 	for (uint32_t i = 0; found == 1 && i < table.columns_n; i++) {
 		uint32_t column = undo_table_column(t, table.columns[i].name);
-		if (column == UNDO_NO_COLUMN || t->columns[column].kind != UNDO_COLUMN_PLAIN)
+		if (column == UNDO_NO_COLUMN || t->columns[column].kind != UNDO_COLUMN_ORDINARY)
 			continue;
 		if (table.columns[i].flags & (MY_STORED | MY_VIRTUAL)) {
 			t->columns[column].kind = UNDO_COLUMN_COMPUTED;
@@ -189,7 +189,7 @@ static bool add_hidden_rowid(struct undo_table *t)
 		i++;
 	return key_add(&t->identity, t->width) &&
 	       add_column(t, slice_str(rowid_names[i]), slice_str(""), value_null(),
-			  UNDO_COLUMN_PLAIN);
+			  UNDO_COLUMN_ORDINARY);
 }
 
 static int take_table(struct undo_tables *ts, struct undo_table *t, struct sql_result *rows,

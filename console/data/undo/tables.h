@@ -13,7 +13,7 @@
 #define UNDO_NO_COLUMN UINT32_MAX
 
 enum undo_column_kind {
-	UNDO_COLUMN_PLAIN,
+	UNDO_COLUMN_ORDINARY,
 	UNDO_COLUMN_TIMESTAMP, /* ON UPDATE CURRENT_TIMESTAMP */
 	UNDO_COLUMN_COMPUTED,  /* generated in a MySQL table, and so in the log */
 	UNDO_COLUMN_GENERATED, /* by SQLite; never read or written */

@@ -153,7 +153,7 @@ static const char *find_overlap(struct later *c, struct undo_row *row)
 		if (!t->written[i].known)
 			remains |= t->new[i].known;
 		else if (row->verb == UNDO_DELETE ||
-			 (t->new[i].known && t->columns[i].kind == UNDO_COLUMN_PLAIN))
+			 (t->new[i].known && t->columns[i].kind == UNDO_COLUMN_ORDINARY))
 			return t->columns[i].name;
 		else if (t->new[i].known)
 			timestamp = t->columns[i].name;

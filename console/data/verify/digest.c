@@ -21,7 +21,8 @@ static uint32_t left_ms(uint64_t deadline_ms, uint32_t most)
 
 /* Returns the id of the group's leader that a node reports; 0: it does not know, or does not
  * answer. */
-static uint32_t leader_told_by(struct client *c, uint32_t node, uint32_t group, uint32_t timeout_ms)
+static uint32_t leader_reported_by(struct client *c, uint32_t node, uint32_t group,
+				   uint32_t timeout_ms)
 {
 	json_t *groups = client_get_json(c, node, RPC_GROUPS, timeout_ms);
 	uint32_t leader = (uint32_t)json_field_int(json_find(groups, "group", group), "leader_id");
@@ -63,8 +64,8 @@ static int put_barrier(struct client *c, const struct conf_node *const *nodes, u
 	int rc;
 
 	for (uint32_t turn = 0;; turn++) {
-		uint32_t leader =
-			leader_told_by(c, nodes[turn % n]->id, group, left_ms(deadline_ms, 1000));
+		uint32_t leader = leader_reported_by(c, nodes[turn % n]->id, group,
+						     left_ms(deadline_ms, 1000));
 		if (leader) {
 			rc = put_barrier_at(c, leader, group, left_ms(deadline_ms, NODE_MS),
 					    ret_index, &why);

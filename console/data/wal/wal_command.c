@@ -34,8 +34,8 @@ struct wal_dump {
 	struct change_options options;
 	struct change_printer *printer;
 	struct tx_position from, until;
-	uint64_t told_ms; /* time of the last line or position */
-	bool all;	  /* the user named `all`: always read from the current members */
+	uint64_t printed_ms; /* time of the last line or position */
+	bool all;	     /* the user named `all`: always read from the current members */
 	char namespace[SQL_NAMESPACE_MAX]; /* that -d and --shard name */
 };
 
@@ -294,9 +294,9 @@ static int tell_position(struct wal_dump *run, uint64_t next, struct err *e)
 	uint64_t now_ms = clock_mono_ms(), printed = change_printed(run->printer);
 	int rc;
 
-	if (next <= 1 || printed >= next - 1 || now_ms - run->told_ms < POSITION_MS)
+	if (next <= 1 || printed >= next - 1 || now_ms - run->printed_ms < POSITION_MS)
 		return 0;
-	run->told_ms = now_ms;
+	run->printed_ms = now_ms;
 	rc = print_position(run, "position", next - 1, e);
 	return rc ? rc : flush(e);
 }
@@ -305,7 +305,7 @@ static int tell_position(struct wal_dump *run, uint64_t next, struct err *e)
 static int follow(struct wal_dump *run, uint64_t *next, struct err *e)
 {
 	struct log_page page;
-	bool told = false;
+	bool reported = false;
 
 	while (*next <= run->until.seq && !cli_interrupted()) {
 		uint64_t left = UINT64_MAX;
@@ -314,13 +314,13 @@ static int follow(struct wal_dump *run, uint64_t *next, struct err *e)
 		if (run->all)
 			log_reader_follow(&run->reader);
 		if (rc && log_reader_may_return(rc)) {
-			if (!told)
+			if (!reported)
 				fprintf(stderr, "drover wal: %s; waiting for it\n", e->text);
-			told = true;
+			reported = true;
 			cli_sleep_ms(FOLLOW_MS);
 			continue;
 		}
-		told = told && rc;
+		reported = reported && rc;
 		if (!rc)
 			rc = check_end(run, &page, *next, e);
 		if (!rc && *next < page.first_index)

@@ -25,7 +25,7 @@ struct volume_check {
 	bool bad, degraded;
 };
 
-static void told(void *ctx, const struct fs_verified *v)
+static void on_progress(void *ctx, const struct fs_verified *v)
 {
 	struct volume_check *c = ctx;
 	char size[16];
@@ -163,7 +163,7 @@ static int check_one(void *ctx, const char *name, struct err *e)
 	c->chunks = fs_info_get(reply.data, &info) ? info.chunks : 0;
 	fs_verified_init(&c->verified);
 	c->files = json_array();
-	rc = fs_verify(&c->run, repair, told, c, &c->verified, e);
+	rc = fs_verify(&c->run, repair, on_progress, c, &c->verified, e);
 	if (!rc && c->verified.bad.len) {
 		progress_step(&c->progress, "%s: looking for the names of damaged files", name);
 		rc = fs_names_each(&c->run, is_bad, take_file, c, e);

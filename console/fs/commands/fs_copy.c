@@ -53,7 +53,7 @@ static void print_bar(struct copy_work *w, const struct fstree_count *c)
 		      share * 100, c->files, c->all_files, done, all, rate);
 }
 
-static bool told(void *ctx, const struct fstree_count *count)
+static bool on_progress(void *ctx, const struct fstree_count *count)
 {
 	struct copy_work *w = ctx;
 
@@ -107,7 +107,7 @@ static void begin(struct copy_work *w, struct cli *cli, unsigned flags)
 	fs_run_init(&w->run, cli);
 	progress_init(&w->progress);
 	w->tree = (struct fstree){.flags = flags | (w->progress.shown ? FSTREE_COUNT : 0),
-				  .progress = told,
+				  .progress = on_progress,
 				  .problem = complained,
 				  .ctx = w};
 	/* Catch SIGTERM too, so that an interrupted copy can remove its incomplete files. */

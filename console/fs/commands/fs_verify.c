@@ -281,8 +281,9 @@ static void expect_copies(struct verify_page *p, size_t i)
 					  : COPY_NONE;
 }
 
-int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struct fs_verified *v),
-	      void *ctx, struct fs_verified *v, struct err *e)
+int fs_verify(struct fs_run *r, bool repair,
+	      void (*on_progress)(void *ctx, const struct fs_verified *v), void *ctx,
+	      struct fs_verified *v, struct err *e)
 {
 	const struct cluster_conf *conf = r->cli->conf;
 	struct share shares[CONF_NODES_MAX] = {0};
@@ -312,8 +313,8 @@ int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struc
 				judge(p, i, repair, v);
 		}
 		record(p);
-		if (told)
-			told(ctx, v);
+		if (on_progress)
+			on_progress(ctx, v);
 	}
 	buf_done(&p->findings);
 	free(p);

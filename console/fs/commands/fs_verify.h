@@ -34,10 +34,11 @@ struct fs_bad_chunk {
 void fs_verified_init(struct fs_verified *v);
 void fs_verified_done(struct fs_verified *v);
 
-/* `repair`: have a node whose copy is bad fetch a good one. `told` is called after each part; NULL
- * is fine. */
-int fs_verify(struct fs_run *r, bool repair, void (*told)(void *ctx, const struct fs_verified *v),
-	      void *ctx, struct fs_verified *v, struct err *e);
+/* `repair`: have a node whose copy is bad fetch a good one. `on_progress` is called after each
+ * part; NULL is fine. */
+int fs_verify(struct fs_run *r, bool repair,
+	      void (*on_progress)(void *ctx, const struct fs_verified *v), void *ctx,
+	      struct fs_verified *v, struct err *e);
 
 /* NULL: this chunk is good. */
 const struct fs_bad_chunk *fs_verified_find(const struct fs_verified *v, uint64_t session,

@@ -139,9 +139,9 @@ static void tell_progress(struct fstree_run *r)
 	uint64_t now_ms = clock_mono_ms();
 	struct err stopped;
 
-	if (!r->t->progress || now_ms < r->told_ms + FSTREE_PROGRESS_MS)
+	if (!r->t->progress || now_ms < r->progress_ms + FSTREE_PROGRESS_MS)
 		return;
-	r->told_ms = now_ms;
+	r->progress_ms = now_ms;
 	if (r->t->progress(r->t->ctx, &r->count))
 		return;
 	err_set(&stopped, ERR_CLOSED, "stopped");

@@ -24,7 +24,7 @@ struct fstree_run {
 	const struct fstree *t;
 	struct fstree_count count;
 	struct fstree_inbox *inbox;
-	uint64_t told_ms;
+	uint64_t progress_ms;
 	struct err failed; /* code not 0: nothing more can be done */
 	uint64_t session;
 	uint64_t mark;	/* random, for temporary names */

@@ -111,7 +111,7 @@ add_statement(struct txn_client *c, enum statement_kind kind, const char *fmt, .
 static void add_reads(struct txn_client *c, uint32_t key, uint32_t n, bool locking)
 {
 	for (uint32_t i = 0; i < n; i++) {
-		enum history_read_mode plain = i ? HISTORY_CONTINUED : HISTORY_PLAIN;
+		enum history_read_mode plain = i ? HISTORY_CONTINUED : HISTORY_NONLOCKING;
 		c->steps[c->steps_n++] = (struct history_micro){
 			.key = history_int(key + i), .mode = locking ? HISTORY_LOCKING : plain};
 	}

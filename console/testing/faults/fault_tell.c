@@ -290,11 +290,12 @@ int fault_tell_add_os(const struct fault_spec *s, struct outcomes *ret_outcomes,
 	return rc;
 }
 
-bool fault_tell_unheld(const struct partition *p, const struct outcomes *told)
+bool fault_tell_unheld(const struct partition *p, const struct outcomes *outcomes)
 {
 	for (uint32_t i = 0; i < p->n; i++) {
 		for (uint32_t j = 0; j < p->n; j++) {
-			if (partition_loses(p, i, j) && told->items[i].code && told->items[j].code)
+			if (partition_loses(p, i, j) && outcomes->items[i].code &&
+			    outcomes->items[j].code)
 				return true;
 		}
 	}

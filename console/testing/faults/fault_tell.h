@@ -38,6 +38,6 @@ int fault_tell_heal(struct cli *cli, const struct node_set *set, uint64_t leave_
 		    uint32_t timeout_ms, struct outcomes *ret_outcomes, struct err *e);
 
 /* Whether there is a cut of which neither end could be told. */
-bool fault_tell_unheld(const struct partition *p, const struct outcomes *told);
+bool fault_tell_unheld(const struct partition *p, const struct outcomes *outcomes);
 
 #endif

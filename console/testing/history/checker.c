@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define LIST_TOLD 40 /* maximum number of list elements shown, the last ones */
+#define LIST_SHOWN_MAX 40 /* maximum number of list elements shown, the last ones */
 
 void checker_holds(struct checker *c, const char *fmt, ...)
 {
@@ -66,7 +66,7 @@ static void put(struct checker *c, uint32_t symbol)
 
 static void put_elements(struct checker *c, size_t first, uint32_t count)
 {
-	uint32_t from = count > LIST_TOLD ? count - LIST_TOLD : 0;
+	uint32_t from = count > LIST_SHOWN_MAX ? count - LIST_SHOWN_MAX : 0;
 
 	checker_say(c, from ? "[%u more, " : "[", from);
 	for (uint32_t i = from; i < count; i++) {

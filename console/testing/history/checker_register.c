@@ -27,7 +27,7 @@
 #define CHUNK_OF_ALL 16	    /* smallest chunk while all kinds are weakened together */
 #define DROP_ROUNDS 64
 #define REDUCE_MEMORY (64u << 20)
-#define ORDER_TOLD 8 /* number of operations shown from the end of the earlier order */
+#define ORDER_SHOWN_MAX 8 /* number of operations shown from the end of the earlier order */
 
 struct register_check {
 	struct checker *c;
@@ -298,7 +298,7 @@ static int tell_before(struct register_check *r, uint32_t until, struct err *e)
 		const struct register_op *op = &r->fewer[r->linear[i]];
 		if (op->kind == REGISTER_WRITE || op->kind == REGISTER_CAS)
 			value = op->value;
-		if (i + ORDER_TOLD >= linear_n)
+		if (i + ORDER_SHOWN_MAX >= linear_n)
 			checker_tell(c, &c->h->operations[op->source]);
 	}
 	checker_say(c, "and leaves %s.\n", checker_name(c, value).text);

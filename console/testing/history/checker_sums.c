@@ -24,7 +24,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TOLD_MAX 20 /* maximum number of changes in an explanation */
+#define CHANGES_SHOWN_MAX 20 /* maximum number of changes in an explanation */
 
 struct sums {
 	struct checker *c;
@@ -215,7 +215,7 @@ static void tell_place(const struct sums *s, const struct operation *read, uint3
 static void contradicted(struct sums *s, const struct operation *base, const struct operation *read)
 {
 	struct checker *c = s->c;
-	size_t n = weigh(s, base, read), told = 0;
+	size_t n = weigh(s, base, read), shown = 0;
 	bool single = false;
 	uint32_t place = 0;
 
@@ -241,14 +241,14 @@ static void contradicted(struct sums *s, const struct operation *base, const str
 	checker_say(c, "The read:\n");
 	checker_tell(c, read);
 	checker_say(c, "Changes that it may or may not include:%s\n", n ? "" : " nothing");
-	for (size_t i = 0; i < n && told < TOLD_MAX; i++) {
+	for (size_t i = 0; i < n && shown < CHANGES_SHOWN_MAX; i++) {
 		const struct operation *o = &c->h->operations[s->sources[i]];
 		if (single && s->places > 1 && o->from != place && o->to != place)
 			continue;
 		checker_tell(c, o);
-		told++;
+		shown++;
 	}
-	if (told == TOLD_MAX)
+	if (shown == CHANGES_SHOWN_MAX)
 		checker_say(c, "  and more\n");
 }
 

@@ -108,9 +108,9 @@ const char *history_isolation_name(enum history_isolation isolation);
 enum history_isolation history_isolation_find(const char *name);
 
 enum history_read_mode {
-	HISTORY_PLAIN,	   /* "r" */
-	HISTORY_CONTINUED, /* "r+": plain, by the same statement as the previous step */
-	HISTORY_LOCKING,   /* "r-lock" */
+	HISTORY_NONLOCKING, /* "r" */
+	HISTORY_CONTINUED,  /* "r+": plain, by the same statement as the previous step */
+	HISTORY_LOCKING,    /* "r-lock" */
 	HISTORY_READ_MODES
 };
 const char *history_read_mode_name(enum history_read_mode mode);

@@ -92,12 +92,13 @@ static void compare_state(struct model *m, struct track *t, const struct sample 
 	if (now->pid != before->pid && now->pid && before->pid) {
 		what.kind = EVENT_UP;
 		events_add(m, &what, "%s was restarted", t->node.name);
-	} else if (now->state == NODE_UP && before->told && !now->told) {
+	} else if (now->state == NODE_UP && before->reported && !now->reported) {
 		what.kind = EVENT_UNREACHABLE;
 		events_add(m, &what, "%s is running, but has not responded for %u s", t->node.name,
 			   MODEL_STALE_US / 1000000);
 		t->missed = true;
-	} else if (now->state == NODE_UP && (before->state != NODE_UP || (missed && now->told))) {
+	} else if (now->state == NODE_UP &&
+		   (before->state != NODE_UP || (missed && now->reported))) {
 		tell_up(m, t, before, &what);
 	} else if (now->state == before->state || (missed && now->state == NODE_UNREACHABLE)) {
 		/* Nothing has changed, or only the reason. */
@@ -111,7 +112,7 @@ static void compare_state(struct model *m, struct track *t, const struct sample 
 
 static void compare_group(struct model *m, const struct track *t, const struct group_status *now)
 {
-	struct group_told *told = &m->told[now->group];
+	struct group_reported *reported = &m->reported[now->group];
 	uint32_t leader = now->role == ROLE_LEADER ? t->node.id : now->leader;
 	struct model_event what = {.node = leader, .group = now->group, .term = now->term};
 	char label[32];
@@ -119,20 +120,20 @@ static void compare_group(struct model *m, const struct track *t, const struct g
 	if (now->role == ROLE_REPLICA || now->role == ROLE_NONE)
 		return;
 	group_label(now->group, label, sizeof label);
-	if (leader && now->term > told->led) {
-		if (told->seen)
+	if (leader && now->term > reported->led) {
+		if (reported->seen)
 			failovers_add(m, &(struct takeover){.at_us = m->end_us,
 							    .term = now->term,
 							    .group = now->group,
 							    .leader = leader,
-							    .from = told->leader});
-		told->leader = leader;
-		told->led = told->elected = now->term;
-	} else if (!leader && now->term > told->elected &&
-		   (now->role == ROLE_CANDIDATE || now->term > told->term)) {
+							    .from = reported->leader});
+		reported->leader = leader;
+		reported->led = reported->elected = now->term;
+	} else if (!leader && now->term > reported->elected &&
+		   (now->role == ROLE_CANDIDATE || now->term > reported->term)) {
 		what.kind = EVENT_ELECTION;
 		what.node = now->role == ROLE_CANDIDATE ? t->node.id : 0;
-		bool is_news = told->seen && m->end_us >= m->election_us + ELECTIONS_US;
+		bool is_news = reported->seen && m->end_us >= m->election_us + ELECTIONS_US;
 		if (is_news)
 			m->election_us = m->end_us;
 		if (is_news && what.node)
@@ -141,11 +142,11 @@ static void compare_group(struct model *m, const struct track *t, const struct g
 		else if (is_news)
 			events_add(m, &what, "%s elects a leader in term %llu", label,
 				   (unsigned long long)now->term);
-		told->elected = now->term;
+		reported->elected = now->term;
 	}
-	if (now->term > told->term)
-		told->term = now->term;
-	told->seen = true;
+	if (now->term > reported->term)
+		reported->term = now->term;
+	reported->seen = true;
 }
 
 /* A snapshot is an event only if it goes beyond the beginning of the log; otherwise the log was
@@ -178,7 +179,7 @@ static unsigned ways_of(const struct sample *s, uint32_t peer)
 }
 
 /* Returns the cuts that the other end reports for the same link, as seen from this node. */
-static unsigned ways_told_by(const struct model *m, uint32_t peer, uint32_t node)
+static unsigned ways_reported_by(const struct model *m, uint32_t peer, uint32_t node)
 {
 	int i = model_node_index(m, peer);
 	unsigned ways = i < 0 ? WAYS_NONE : ways_of(track_last(m->tracks[i]), node);
@@ -202,7 +203,7 @@ static void tell_cuts(struct model *m, const struct track *t, const struct sampl
 		if (!link->cut_in && !link->cut_out)
 			continue;
 		unsigned ways = ways_of(cut, link->peer) & ~ways_of(whole, link->peer) &
-				~ways_told_by(m, link->peer, t->node.id);
+				~ways_reported_by(m, link->peer, t->node.id);
 		if (ways != wanted)
 			continue;
 		text_put(&list, "%s%s", n++ ? ", " : "", model_node_name(m, link->peer));
@@ -256,22 +257,22 @@ static void tell_faults(struct model *m, const struct track *t, const struct sam
 	struct model_event what = {
 		.kind = begins ? EVENT_FAULT : EVENT_HEALED, .node = t->node.id, .group = -1};
 	char text[160], others[160], where[200], left[32] = "";
-	uint64_t told = 0; /* bit i: has->faults[i] */
+	uint64_t reported = 0; /* bit i: has->faults[i] */
 
 	for (uint32_t i = 0; i < has->faults_n; i++) {
 		uint32_t first = has->faults[i].peer;
 		uint32_t left_ms = faults_only_of(has, lacks, first, text, sizeof text);
 		struct text names = text_in(where, sizeof where);
-		if (!text[0] || told >> i & 1)
+		if (!text[0] || reported >> i & 1)
 			continue;
 		for (uint32_t k = i; k < has->faults_n; k++) {
 			uint32_t peer = has->faults[k].peer;
 			faults_only_of(has, lacks, peer, others, sizeof others);
-			if (told >> k & 1 || !peer != !first || strcmp(text, others) != 0)
+			if (reported >> k & 1 || !peer != !first || strcmp(text, others) != 0)
 				continue;
 			text_put(&names, "%s%s", k == i ? "to " : ", ", model_node_name(m, peer));
 			for (uint32_t j = k; j < has->faults_n; j++)
-				told |= (uint64_t)(has->faults[j].peer == peer) << j;
+				reported |= (uint64_t)(has->faults[j].peer == peer) << j;
 		}
 		if (first)
 			text_put(&names, ":");
@@ -289,7 +290,7 @@ void events_compare(struct model *m, struct track *t, const struct sample *befor
 
 	if (before)
 		compare_state(m, t, before, now);
-	if (now->told) {
+	if (now->reported) {
 		for (uint32_t i = 0; i < now->groups_n; i++) {
 			compare_group(m, t, &now->groups[i]);
 			compare_snapshot(m, t, &now->groups[i], t->snapshots[0] == 0 && !before);

@@ -42,7 +42,7 @@ struct live_node {
 	bool looked;
 	bool has_news;
 	uint64_t silent_ms;	      /* time since which it should have answered, but did not */
-	uint64_t told_ms;	      /* time of its last report */
+	uint64_t reported_ms;	      /* time of its last report */
 	struct control_look over_ssh; /* valid if `probed` */
 	bool silent, probed;
 	json_t *records; /* of events whose lines have not arrived yet, by line */
@@ -221,7 +221,7 @@ static void look_at_container(struct live_node *node, uint64_t now_ms, const cha
 	struct control_look look;
 
 	node->cut_off = false;
-	if (now_ms - node->told_ms < QUIET_MS) {
+	if (now_ms - node->reported_ms < QUIET_MS) {
 		see(node, NODE_UP, 0, "");
 		return;
 	}
@@ -247,8 +247,9 @@ static bool look_over_ssh(struct live_node *node, uint64_t now_ms, bool up, cons
 {
 	const struct control_look *look = &node->over_ssh;
 
-	node->silent = up && node->told_ms ? now_ms - node->told_ms >= QUIET_MS
-					   : lost[0] || now_ms - node->live->opened_ms >= QUIET_MS;
+	node->silent = up && node->reported_ms
+			       ? now_ms - node->reported_ms >= QUIET_MS
+			       : lost[0] || now_ms - node->live->opened_ms >= QUIET_MS;
 	node->probed &= node->silent;
 	if (!node->probed)
 		return false;
@@ -393,9 +394,9 @@ static void tell_newest(struct live *l, const struct live_node *node, const json
 		return;
 	for (size_t i = 0; i < json_array_size(groups); i++) {
 		const json_t *g = json_array_get(groups, i);
-		newest_told(l->newest, node->conn, (uint32_t)json_field_int(g, "group"),
-			    strcmp(json_field_text(g, "role"), "leader") == 0,
-			    (uint64_t)json_field_int(g, "committed"));
+		newest_report(l->newest, node->conn, (uint32_t)json_field_int(g, "group"),
+			      strcmp(json_field_text(g, "role"), "leader") == 0,
+			      (uint64_t)json_field_int(g, "committed"));
 	}
 }
 
@@ -437,7 +438,7 @@ static bool read_letter(struct live *l, const struct letter *letter, struct news
 		return false;
 	}
 	if (node && kind == NEWS_STATUS) {
-		node->told_ms = clock_mono_ms();
+		node->reported_ms = clock_mono_ms();
 		learn(l, node, of);
 	}
 	*ret_news = (struct news){letter->at_us, letter->node, kind, of};

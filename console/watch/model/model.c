@@ -196,7 +196,7 @@ static void look_take(struct model *m, struct track *t, const json_t *look)
 	struct sample_draft *d = draft_begin(m, t, m->end_us);
 	/* A new process has not reported anything yet. */
 	if (state != NODE_UP || (pid && pid != d->s.pid))
-		d->s.told = false;
+		d->s.reported = false;
 	d->s.state = state;
 	d->s.lacks = lacks;
 	if (pid || state == NODE_DOWN)

@@ -36,8 +36,8 @@
 struct sample {
 	uint64_t at_us;
 	enum node_state state;
-	bool told;    /* the agent reported the numbers below recently */
-	bool unknown; /* begins a gap in the agents' history; model_at returns NULL there */
+	bool reported; /* the agent reported the numbers below recently */
+	bool unknown;  /* begins a gap in the agents' history; model_at returns NULL there */
 	enum control_lacks lacks;
 	pid_t pid;
 	double uptime_s;
@@ -98,7 +98,7 @@ const struct model_node *model_node(const struct model *m, size_t i);
 int model_node_index(const struct model *m, uint32_t id);
 const char *model_node_name(const struct model *m, uint32_t id); /* "-" for none */
 
-/* Returns what was known about node i at that moment; NULL: nothing yet. `told` is false if its
+/* Returns what was known about node i at that moment; NULL: nothing yet. `reported` is false if its
  * last status was older than MODEL_STALE_US then, or its process had ended. */
 const struct sample *model_at(const struct model *m, size_t i, uint64_t at_us);
 /* Returns the first sample after that moment; NULL: there is none yet. */

@@ -32,7 +32,7 @@ struct track {
 	struct sample silent;		       /* the newest sample, marked as silent */
 	uint64_t snapshots[STATUS_GROUPS_MAX]; /* by group: index of the newest snapshot seen */
 	/* The lag that the groups' leaders reported last. */
-	struct lag_told {
+	struct lag_reported {
 		uint64_t at_us, entries;
 		double ms;
 	} lags[STATUS_GROUPS_MAX];
@@ -45,7 +45,7 @@ struct sample_draft {
 };
 
 /* What events have reported about a group. */
-struct group_told {
+struct group_reported {
 	bool seen;
 	uint64_t term;	  /* the highest */
 	uint64_t elected; /* the last term with an event for its election or leader */
@@ -71,7 +71,7 @@ struct model {
 	int64_t members_index; /* version of the newest list of members */
 	size_t n;
 	struct track *tracks[CONF_NODES_MAX]; /* in ascending order of id */
-	struct group_told told[STATUS_GROUPS_MAX];
+	struct group_reported reported[STATUS_GROUPS_MAX];
 	struct running commands[MODEL_COMMANDS_MAX]; /* commands that run; the oldest goes first */
 	unsigned commands_next;
 	struct ring events, lines, entries, loads;

@@ -21,7 +21,7 @@ struct group {
 	/* The node to ask; NULL: none. */
 	struct rpc_conn *conn;
 	bool leads;
-	uint64_t told_ms;
+	uint64_t reported_ms;
 	uint64_t committed;
 	uint64_t next; /* the first entry that was not reported yet */
 	uint64_t span; /* number of entries in a page */
@@ -96,7 +96,7 @@ static void tell_page(struct newest *n, const struct group *g, struct page_outco
 	struct change_printer *printer;
 	struct log_entry entry;
 	struct log_page page;
-	uint64_t told = 0;
+	uint64_t reported = 0;
 
 	if (log_page_decode(buf_slice(&g->page), &page, NULL) ||
 	    change_printer_new(&printer, &options, NULL))
@@ -109,16 +109,16 @@ static void tell_page(struct newest *n, const struct group *g, struct page_outco
 		if (t.missing)
 			break;
 		o->next = entry.index + 1;
-		told++;
+		reported++;
 	}
 	change_printer_free(printer);
 	o->missing = t.missing;
 	/* Adapt the span to the number of entries that fit into a page, so that the next page,
 	 * which starts that far before the log's end, reaches the end. */
-	if (told == page.count && t.changes < NEWEST_CHANGES_MAX)
+	if (reported == page.count && t.changes < NEWEST_CHANGES_MAX)
 		o->span = 2 * o->span < NEWEST_CHANGES_MAX ? 2 * o->span : NEWEST_CHANGES_MAX;
 	else if (!t.missing)
-		o->span = told > 1 ? told : 1;
+		o->span = reported > 1 ? reported : 1;
 }
 
 static void learn_names(struct newest *n, struct buf *text)
@@ -234,8 +234,8 @@ void newest_free(struct newest *n)
 	destroy(n);
 }
 
-void newest_told(struct newest *n, struct rpc_conn *conn, uint32_t group, bool leads,
-		 uint64_t committed)
+void newest_report(struct newest *n, struct rpc_conn *conn, uint32_t group, bool leads,
+		   uint64_t committed)
 {
 	uint64_t now_ms = clock_mono_ms();
 
@@ -244,10 +244,11 @@ void newest_told(struct newest *n, struct rpc_conn *conn, uint32_t group, bool l
 	struct group *g = &n->groups[group];
 	pthread_mutex_lock(&n->lock);
 	/* Prefer followers, because the leader has more work. */
-	if (!g->conn || g->conn == conn || (g->leads && !leads) || now_ms > g->told_ms + FRESH_MS) {
+	if (!g->conn || g->conn == conn || (g->leads && !leads) ||
+	    now_ms > g->reported_ms + FRESH_MS) {
 		g->conn = conn;
 		g->leads = leads;
-		g->told_ms = now_ms;
+		g->reported_ms = now_ms;
 		g->committed = committed;
 	}
 	pthread_mutex_unlock(&n->lock);

@@ -23,12 +23,12 @@ struct newest;
 /* Groups are 0 to groups_n - 1. The mailbox must outlive it. */
 int newest_new(struct newest **ret_newest, struct model_mailbox *m, int label, uint32_t groups_n,
 	       struct err *e);
-/* Connections passed to newest_told must be freed before this call. NULL is allowed. */
+/* Connections passed to newest_report must be freed before this call. NULL is allowed. */
 void newest_free(struct newest *n);
 
 /* Reports the commit index of a group, as seen by a node that has the whole log. */
-void newest_told(struct newest *n, struct rpc_conn *conn, uint32_t group, bool leads,
-		 uint64_t committed);
+void newest_report(struct newest *n, struct rpc_conn *conn, uint32_t group, bool leads,
+		   uint64_t committed);
 /* Call it before the connection is freed: it is not used any more. */
 void newest_forget(struct newest *n, const struct rpc_conn *conn);
 

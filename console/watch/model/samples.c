@@ -111,7 +111,7 @@ static bool same_faults(const struct sample *a, const struct sample *b)
 static bool may_fold(const struct sample *a, const struct sample *b)
 {
 	return a->state == b->state && a->unknown == b->unknown && a->lacks == b->lacks &&
-	       a->told == b->told && a->pid == b->pid &&
+	       a->reported == b->reported && a->pid == b->pid &&
 	       json_array_size(a->problems) == json_array_size(b->problems) &&
 	       strcmp(a->sync_state, b->sync_state) == 0 && same_groups(a, b) && same_links(a, b) &&
 	       same_faults(a, b);
@@ -252,7 +252,7 @@ void keep_draft(struct model *m, struct track *t)
 		return;
 	t->samples[t->n++] = s;
 	t->silent = *s;
-	t->silent.told = false;
+	t->silent.reported = false;
 	events_compare(m, t, before, s);
 }
 
@@ -295,9 +295,9 @@ void samples_age(struct model *m, uint64_t now_us)
 		struct track *t = m->tracks[i];
 		const struct sample *last = track_last(t);
 		uint64_t silent_us = t->word_us + MODEL_STALE_US;
-		if (!last || !last->told || now_us <= silent_us)
+		if (!last || !last->reported || now_us <= silent_us)
 			continue;
-		draft_begin(m, t, silent_us > last->at_us ? silent_us : last->at_us)->s.told =
+		draft_begin(m, t, silent_us > last->at_us ? silent_us : last->at_us)->s.reported =
 			false;
 		keep_draft(m, t);
 	}
@@ -329,7 +329,7 @@ const struct sample *model_at(const struct model *m, size_t i, uint64_t at_us)
 		return NULL;
 	/* The agents' history covers the wait for the first status. */
 	if (n > 1 && at_us < m->opened_us + MODEL_STALE_US && t->samples[n - 1]->state == NODE_UP &&
-	    t->samples[n - 1]->groups_n == 0 && t->samples[n - 2]->told)
+	    t->samples[n - 1]->groups_n == 0 && t->samples[n - 2]->reported)
 		return t->samples[n - 2];
 	/* Silence between two samples has its own sample (samples_age), but silence after the
 	 * newest one does not have one yet. */

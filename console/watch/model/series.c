@@ -40,7 +40,7 @@ static double network(const struct track *t, size_t i)
 
 	while (i > 0 && s->at_us - from->at_us < NETWORK_US) {
 		from = t->samples[--i];
-		if (!from->told || from->sent_bytes > s->sent_bytes ||
+		if (!from->reported || from->sent_bytes > s->sent_bytes ||
 		    from->received_bytes > s->received_bytes)
 			return NAN;
 	}
@@ -69,7 +69,7 @@ static double value_of(const struct track *t, size_t i, enum metric metric, int 
 {
 	const struct sample *s = t->samples[i];
 
-	if (!s->told)
+	if (!s->reported)
 		return NAN;
 	switch (metric) {
 	case METRIC_WRITES:

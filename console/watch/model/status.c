@@ -26,12 +26,12 @@ static void take_followers(struct model *m, const json_t *groups)
 		uint32_t group = json_field_count32(at, "group");
 		if (group >= STATUS_GROUPS_MAX || !json_is_array(followers))
 			continue;
-		m->told[group].committed = json_field_count(at, "committed");
+		m->reported[group].committed = json_field_count(at, "committed");
 		for (size_t k = 0; k < json_array_size(followers); k++) {
 			const json_t *its = json_array_get(followers, k);
 			int node = model_node_index(m, json_field_count32(its, "id"));
 			if (node >= 0)
-				m->tracks[node]->lags[group] = (struct lag_told){
+				m->tracks[node]->lags[group] = (struct lag_reported){
 					m->end_us, json_field_count(its, "lag_entries"),
 					json_field_real(its, "lag_ms")};
 		}
@@ -41,13 +41,13 @@ static void take_followers(struct model *m, const json_t *groups)
 /* Like cluster_settle_lag, with the last values that the leaders have reported. */
 static void settle_lag(const struct model *m, const struct track *t, struct group_status *g)
 {
-	const struct lag_told *told = &t->lags[g->group];
-	uint64_t committed = m->told[g->group].committed;
+	const struct lag_reported *reported = &t->lags[g->group];
+	uint64_t committed = m->reported[g->group].committed;
 
 	if (g->role == ROLE_LEADER)
 		return;
-	if (m->end_us < told->at_us + MODEL_STALE_US)
-		group_status_late(g, told->entries, told->ms);
+	if (m->end_us < reported->at_us + MODEL_STALE_US)
+		group_status_late(g, reported->entries, reported->ms);
 	if (g->leader == 0 && committed > g->applied + g->lag_entries)
 		g->lag_entries = committed - g->applied;
 }
@@ -99,7 +99,7 @@ void status_take(struct model *m, struct track *t, const json_t *status)
 		return;
 	struct sample_draft *d = draft_begin(m, t, m->end_us);
 	d->s.state = NODE_UP;
-	d->s.told = true;
+	d->s.reported = true;
 	d->s.lacks = CONTROL_LACKS_NOTHING;
 	t->node.why[0] = 0;
 	if (pid)
@@ -122,7 +122,7 @@ void status_take_past(struct model *m, struct track *t, const json_t *samples)
 			     *status = json_object_get(period, "status");
 		d->s = (struct sample){.at_us = json_field_count(period, "at_us"),
 				       .state = NODE_UP,
-				       .told = true,
+				       .reported = true,
 				       .error = "",
 				       .sent_bytes = json_field_count(period, "sent_bytes"),
 				       .received_bytes =

@@ -44,11 +44,11 @@ static void add_node(struct judged *j, const struct track *t, const struct sampl
 	if (!s)
 		return;
 	/* As in `drover status`, a running process that does not answer is unreachable. */
-	if (s->state != NODE_UP || s->told)
+	if (s->state != NODE_UP || s->reported)
 		node->state = s->state;
 	node->pid = s->pid;
 	node->lacks = s->lacks;
-	if (s->state == NODE_UP && s->told && (node->said = calloc(1, sizeof *node->said)))
+	if (s->state == NODE_UP && s->reported && (node->said = calloc(1, sizeof *node->said)))
 		sample_said(s, node->said);
 }
 
@@ -105,7 +105,7 @@ const char *model_trouble(const struct model *m, size_t i, uint64_t at_us, char 
 	const struct sample *s = model_at(m, i, at_us);
 
 	ret_text[0] = 0;
-	if (!s || (s->state == NODE_UP && !s->told && s->groups_n == 0))
+	if (!s || (s->state == NODE_UP && !s->reported && s->groups_n == 0))
 		return ret_text;
 	for (uint32_t k = 0; k < view->n; k++)
 		if (view->nodes[k].conf->id == m->tracks[i]->node.id)
@@ -128,7 +128,7 @@ uint32_t model_leader(const struct model *m, unsigned group, uint64_t at_us)
 			continue;
 		voters += votes;
 		const struct group_status *g =
-			s && s->state == NODE_UP && s->told ? sample_group(s, group) : NULL;
+			s && s->state == NODE_UP && s->reported ? sample_group(s, group) : NULL;
 		if (g)
 			claims[n++] = (struct leader_claim){
 				t->node.id, votes, g->role == ROLE_LEADER, g->leader, g->term};

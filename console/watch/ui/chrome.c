@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TOLD_H_MAX 3 /* lines of a message; a verdict's remedy is at its end */
-#define TALL 20	     /* screens with at least this many lines have room to spare */
+#define MESSAGE_H_MAX 3 /* lines of a message; a verdict's remedy is at its end */
+#define TALL 20		/* screens with at least this many lines have room to spare */
 
 /* Formats the time of day in UTC, as in the logs: "12:34:56". */
 static void time_of_day(uint64_t at_us, char *ret_text, size_t size)
@@ -90,7 +90,7 @@ static const char *how_long(const struct scrub_bar *s, char *ret_text, size_t si
 }
 
 /* The message below the view. The shown time is on its right. */
-struct told {
+struct message {
 	char text[600], time[64];
 	enum style style;
 	bool is_verdict;
@@ -98,7 +98,7 @@ struct told {
 };
 
 /* Finds the last message, or else the verdict. */
-static void find_told(const struct ui *ui, int w, struct told *ret)
+static void find_message(const struct ui *ui, int w, struct message *ret)
 {
 	static const enum style styles[] = {STYLE_GOOD, STYLE_WARN, STYLE_BAD};
 	const struct scrub_bar *s = &ui->scrub;
@@ -121,33 +121,33 @@ static void find_told(const struct ui *ui, int w, struct told *ret)
 	ret->room = w - pane_width(ret->time) - 3;
 }
 
-int chrome_told_h(const struct ui *ui, struct pane screen)
+int chrome_message_h(const struct ui *ui, struct pane screen)
 {
-	struct told told;
-	int widest, most = screen.h < TALL ? 2 : TOLD_H_MAX;
+	struct message message;
+	int widest, most = screen.h < TALL ? 2 : MESSAGE_H_MAX;
 
-	find_told(ui, screen.w, &told);
+	find_message(ui, screen.w, &message);
 	/* A successful command needs only one line. */
-	if (told.style == STYLE_GOOD && !told.is_verdict)
+	if (message.style == STYLE_GOOD && !message.is_verdict)
 		return 1;
-	int lines = (int)wrap_lines(told.text, told.room, &widest);
+	int lines = (int)wrap_lines(message.text, message.room, &widest);
 	return lines < 1 ? 1 : lines < most ? lines : most;
 }
 
-static void draw_told(const struct ui *ui, struct pane p)
+static void draw_message(const struct ui *ui, struct pane p)
 {
-	struct told told;
+	struct message message;
 	struct slice line;
 
-	find_told(ui, p.w, &told);
-	struct pane left = pane_part(p, 0, 1, p.h, told.room);
-	const char *at = told.text;
-	for (int y = 0; y < p.h - 1 && wrap_next(&at, told.room, &line); y++)
-		pane_printf(left, y, 0, told.style, "%.*s", (int)line.n, (const char *)line.p);
+	find_message(ui, p.w, &message);
+	struct pane left = pane_part(p, 0, 1, p.h, message.room);
+	const char *at = message.text;
+	for (int y = 0; y < p.h - 1 && wrap_next(&at, message.room, &line); y++)
+		pane_printf(left, y, 0, message.style, "%.*s", (int)line.n, (const char *)line.p);
 	/* Ends with an ellipsis if there is still not enough room. */
-	pane_put(left, p.h - 1, 0, told.style, at);
-	pane_put(p, 0, p.w - pane_width(told.time) - 1, ui->scrub.live ? STYLE_DIM : STYLE_WARN,
-		 told.time);
+	pane_put(left, p.h - 1, 0, message.style, at);
+	pane_put(p, 0, p.w - pane_width(message.time) - 1, ui->scrub.live ? STYLE_DIM : STYLE_WARN,
+		 message.time);
 }
 
 static void draw_scrub(struct ui *ui, struct pane p)
@@ -230,7 +230,7 @@ void chrome_draw(struct ui *ui, const struct frame *f)
 {
 	draw_tabs(ui, f->tabs);
 	draw_scrub(ui, f->scrub);
-	draw_told(ui, f->told);
+	draw_message(ui, f->message);
 	draw_hints(ui, f->hints);
 }
 

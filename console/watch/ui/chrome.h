@@ -7,7 +7,7 @@
 #include "console/watch/ui/ui.h"
 
 /* Number of lines that the messages need. */
-int chrome_told_h(const struct ui *ui, struct pane screen);
+int chrome_message_h(const struct ui *ui, struct pane screen);
 void chrome_draw(struct ui *ui, const struct frame *f);
 void chrome_too_small(struct pane screen);
 

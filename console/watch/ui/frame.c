@@ -2,16 +2,16 @@
 
 #include <string.h>
 
-void frame_of(struct pane screen, bool scrub, int told_h, struct frame *ret_frame)
+void frame_of(struct pane screen, bool scrub, int message_h, struct frame *ret_frame)
 {
 	struct frame f = {.too_small = screen.h < FRAME_H_MIN || screen.w < FRAME_W_MIN};
-	int told_y = screen.h - 1 - told_h, scrub_h = scrub ? 1 : 0;
+	int message_y = screen.h - 1 - message_h, scrub_h = scrub ? 1 : 0;
 
 	if (!f.too_small) {
 		f.tabs = pane_part(screen, 0, 0, 1, screen.w);
-		f.body = pane_part(screen, 1, 0, told_y - scrub_h - 1, screen.w);
-		f.scrub = pane_part(screen, told_y - scrub_h, 0, scrub_h, screen.w);
-		f.told = pane_part(screen, told_y, 0, told_h, screen.w);
+		f.body = pane_part(screen, 1, 0, message_y - scrub_h - 1, screen.w);
+		f.scrub = pane_part(screen, message_y - scrub_h, 0, scrub_h, screen.w);
+		f.message = pane_part(screen, message_y, 0, message_h, screen.w);
 		f.hints = pane_part(screen, screen.h - 1, 0, 1, screen.w);
 	}
 	*ret_frame = f;

@@ -12,11 +12,11 @@ struct frame {
 	struct pane tabs; /* one line, like scrub and hints */
 	struct pane body;
 	struct pane scrub; /* h is 0 if it is hidden */
-	struct pane told;
+	struct pane message;
 	struct pane hints;
 };
-/* told_h: number of lines for messages. */
-void frame_of(struct pane screen, bool scrub, int told_h, struct frame *ret_frame);
+/* message_h: number of lines for messages. */
+void frame_of(struct pane screen, bool scrub, int message_h, struct frame *ret_frame);
 
 /* Chooses which columns of a table fit. Column i needs widths[i]; if there is not enough room, the
  * columns with the highest rank are dropped first, and those of rank 0 never. ret_widths[i] is 0

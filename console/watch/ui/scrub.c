@@ -18,9 +18,9 @@ static void hold_inside(struct scrub_bar *s)
 
 uint64_t scrub_tick(struct scrub_bar *s, uint64_t wall_us, uint64_t begin_us, uint64_t end_us)
 {
-	uint64_t passed_us = s->told_us && wall_us > s->told_us ? wall_us - s->told_us : 0;
+	uint64_t passed_us = s->tick_us && wall_us > s->tick_us ? wall_us - s->tick_us : 0;
 
-	s->told_us = wall_us;
+	s->tick_us = wall_us;
 	s->begin_us = begin_us;
 	s->end_us = end_us;
 	if (s->live || s->at_end)

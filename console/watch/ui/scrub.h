@@ -16,7 +16,7 @@ struct scrub_bar {
 	uint64_t begin_us, end_us;
 	bool loading;	  /* the recording is still being read, so its end moves */
 	bool at_end;	  /* stays at the end of a recording, also while that moves */
-	uint64_t told_us; /* the wall clock at the last scrub_tick */
+	uint64_t tick_us; /* the wall clock at the last scrub_tick */
 };
 
 /* A replay starts playing from its beginning. */

@@ -422,7 +422,7 @@ void ui_draw(struct ui *ui)
 	erase();
 	ui->regions_n = 0;
 	/* A view over the others replaces longer messages. */
-	frame_of(screen, !ui->scrub.live, ui->over_n > 0 ? 1 : chrome_told_h(ui, screen), &f);
+	frame_of(screen, !ui->scrub.live, ui->over_n > 0 ? 1 : chrome_message_h(ui, screen), &f);
 	if (f.too_small) {
 		chrome_too_small(screen);
 		return;

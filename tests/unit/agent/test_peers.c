@@ -67,7 +67,7 @@ static bool on_terms(void *ctx, struct buf *b)
 	return false;
 }
 
-static void on_told(void *ctx, uint32_t peer, struct slice terms)
+static void on_terms_reported(void *ctx, uint32_t peer, struct slice terms)
 {
 	(void)ctx;
 	(void)peer;
@@ -157,7 +157,7 @@ static int setup(void **state)
 		assert_int_equal(faults_new(&at->faults, &at->conf, NULL), 0);
 		struct peers_events ev = {.receive = on_receive,
 					  .terms = on_terms,
-					  .told = on_told,
+					  .terms_reported = on_terms_reported,
 					  .down = on_down,
 					  .announce = i == 0 ? on_announce : NULL,
 					  .announced = on_announced,

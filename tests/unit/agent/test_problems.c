@@ -107,9 +107,9 @@ static void lateness_is_the_oldest_entrys_age(void **state)
 
 	(void)state;
 	assert_int_equal(pace_late_ms(p, 1, 0), 0);
-	pace_told(p, 1, 3, 10);
+	pace_observe(p, 1, 3, 10);
 	usleep(30000);
-	pace_told(p, 1, 3, 20);
+	pace_observe(p, 1, 3, 20);
 	assert_int_equal(pace_commit(p, 1), 20);
 	assert_int_equal(pace_late_ms(p, 1, 20), 0);
 	assert_true(pace_late_ms(p, 1, 9) >= 30);
@@ -123,16 +123,16 @@ static void who_was_cut_off_is_not_listened_to(void **state)
 	struct pace *p = pace_new(1);
 
 	(void)state;
-	pace_told(p, 0, 5, 10);
+	pace_observe(p, 0, 5, 10);
 	usleep(20000);
-	pace_told(p, 0, 4, 99);
+	pace_observe(p, 0, 4, 99);
 	assert_int_equal(pace_commit(p, 0), 10);
 	assert_true(pace_silent_ms(p, 0) >= 20);
 	/* What this node finds out by itself is no leader's word. */
 	pace_committed(p, 0, 12);
 	assert_int_equal(pace_commit(p, 0), 12);
 	assert_true(pace_silent_ms(p, 0) >= 20);
-	pace_told(p, 0, 5, 11);
+	pace_observe(p, 0, 5, 11);
 	assert_int_equal(pace_commit(p, 0), 12);
 	assert_true(pace_silent_ms(p, 0) < 20000);
 	pace_free(p);
@@ -148,7 +148,7 @@ static void old_times_grow_coarse(void **state)
 	(void)state;
 	for (uint64_t i = 1; i <= COMMITS; i++) {
 		begun_ms[i] = clock_mono_ms();
-		pace_told(p, 0, 1, i);
+		pace_observe(p, 0, 1, i);
 		told_ms[i] = clock_mono_ms();
 		usleep(1000);
 	}

@@ -113,7 +113,7 @@ static void told(void *ctx, struct slice body)
 	if (damage_every && answered % damage_every == 0)
 		copy[body.n - 1] ^= 0x55;
 	if (sink && (!lose_every || answered % lose_every != 0))
-		snapshot_sink_told(sink, slice_of(copy, body.n), now_ms);
+		snapshot_sink_receive(sink, slice_of(copy, body.n), now_ms);
 	free(copy);
 }
 
@@ -509,10 +509,10 @@ static void an_answer_that_is_none_is_ignored(void **state)
 	(void)state;
 	open_sink(INDEX, NULL);
 	go(2);
-	snapshot_sink_told(sink, slice_str("nonsense"), now_ms);
+	snapshot_sink_receive(sink, slice_str("nonsense"), now_ms);
 	buf_init(&b, 1000);
 	snapshot_gone_put(&b, GROUP, "ffffffffffffffff"); /* another copy's */
-	snapshot_sink_told(sink, buf_slice(&b), now_ms);
+	snapshot_sink_receive(sink, buf_slice(&b), now_ms);
 	buf_done(&b);
 	go(100);
 	is_whole(0, FILES);

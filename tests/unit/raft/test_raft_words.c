@@ -6,7 +6,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-static struct raft_words_told told;
+static struct raft_words_logged told;
 
 /* The sentence; NULL: it is left out. */
 static const char *words(bool sent, struct raft_message m)

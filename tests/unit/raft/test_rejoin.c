@@ -72,7 +72,7 @@ static bool tell(struct rejoin *r, uint32_t peer, uint64_t a, uint64_t b)
 	wire_varint(&terms, 2);
 	wire_varint(&terms, a);
 	wire_varint(&terms, b);
-	bool all = rejoin_told(r, peer, buf_slice(&terms));
+	bool all = rejoin_receive_terms(r, peer, buf_slice(&terms));
 	buf_done(&terms);
 	return all;
 }
@@ -112,14 +112,14 @@ static void who_has_lost_its_data_too_is_not_waited_for_while_a_majority_tells(v
 	for (uint32_t i = 3; i < 5; i++)
 		conf.peers[i].id = i + 1;
 	assert_int_equal(begin(&r, true, true, &e), 0);
-	assert_false(rejoin_told(&r, 1, slice_of("\0", 1)));
+	assert_false(rejoin_receive_terms(&r, 1, slice_of("\0", 1)));
 	assert_false(tell(&r, 3, 1, 1));
 	assert_false(tell(&r, 4, 1, 1));
 	assert_true(tell(&r, 5, 7, 1));
 	assert_int_equal(r.terms[0], 7);
 	assert_int_equal(begin(&r, true, true, &e), 0);
-	assert_false(rejoin_told(&r, 1, slice_of("\0", 1)));
-	assert_false(rejoin_told(&r, 3, slice_of("\0", 1)));
+	assert_false(rejoin_receive_terms(&r, 1, slice_of("\0", 1)));
+	assert_false(rejoin_receive_terms(&r, 3, slice_of("\0", 1)));
 	assert_false(tell(&r, 4, 1, 1));
 	/* Three of five are lost: the other two alone cannot say what was promised. */
 	assert_false(tell(&r, 5, 7, 1));
@@ -148,10 +148,10 @@ static void garbage_for_terms_counts_as_no_answer(void **state)
 
 	(void)state;
 	assert_int_equal(begin(&r, true, true, &e), 0);
-	assert_false(rejoin_told(&r, 1, slice_str("")));
+	assert_false(rejoin_receive_terms(&r, 1, slice_str("")));
 	assert_int_equal(r.answers_n, 0);
-	assert_false(rejoin_told(&r, 1, slice_str("\x02\x01")));
-	assert_false(rejoin_told(&r, 1, slice_str("\x03\x01\x01\x01")));
+	assert_false(rejoin_receive_terms(&r, 1, slice_str("\x02\x01")));
+	assert_false(rejoin_receive_terms(&r, 1, slice_str("\x03\x01\x01\x01")));
 	assert_int_equal(r.answers_n, 0);
 }
 
@@ -223,7 +223,7 @@ static void the_voters_of_today_are_asked_not_those_of_agent_ini(void **state)
 	wire_varint(&b, 5);
 	wire_varint(&b, 5);
 	member_list_put(&b, theirs);
-	assert_false(rejoin_told(&r, 3, buf_slice(&b)));
+	assert_false(rejoin_receive_terms(&r, 3, buf_slice(&b)));
 	rejoin_why(&r, why, sizeof why);
 	assert_string_equal(why, "waiting for n4 to respond before rejoining");
 	assert_true(tell(&r, 4, 7, 5));
@@ -244,7 +244,7 @@ static bool tell_with_voters(struct rejoin *r, uint32_t peer, struct member_list
 	wire_varint(&b, 5);
 	member_list_put(&b, theirs);
 	rejoin_put_voters(&b, views, 2);
-	bool all = rejoin_told(r, peer, buf_slice(&b));
+	bool all = rejoin_receive_terms(r, peer, buf_slice(&b));
 	buf_done(&b);
 	return all;
 }

@@ -80,7 +80,7 @@ static void a_story_is_told_by_its_events(void **state)
 		unsigned s;
 		enum event_kind kind;
 		const char *text;
-	} told[] = {
+	} reported[] = {
 		{120, EVENT_DOWN, "n1 is down"},
 
 		{121, EVENT_LEADER, "n2 took over from n1 (down)"},
@@ -91,19 +91,19 @@ static void a_story_is_told_by_its_events(void **state)
 		{540, EVENT_LEADER, "n3 took over from n2"},
 	};
 	struct model *m = model_new();
-	size_t at = 0, n = sizeof told / sizeof told[0];
+	size_t at = 0, n = sizeof reported / sizeof reported[0];
 
 	(void)state;
 	model_kit_story(m);
 	for (size_t i = 0; i < model_events(m) && at < n; i++) {
 		const struct model_event *e = model_event(m, i);
 		uint64_t s = (e->at_us - MODEL_KIT_BEGIN_US) / SECOND_US;
-		if (e->kind == told[at].kind && strcmp(e->text, told[at].text) == 0 &&
-		    s >= told[at].s && s <= told[at].s + 1)
+		if (e->kind == reported[at].kind && strcmp(e->text, reported[at].text) == 0 &&
+		    s >= reported[at].s && s <= reported[at].s + 1)
 			at++;
 	}
 	if (at < n)
-		fail_msg("not told: %s", told[at].text);
+		fail_msg("not told: %s", reported[at].text);
 	assert_true(model_events(m) < 30);
 	assert_int_equal(model_events_until(m, MODEL_KIT_BEGIN_US), 0);
 	assert_int_equal(model_events_until(m, UINT64_MAX), model_events(m));
@@ -165,17 +165,17 @@ static void a_node_that_falls_silent_is_not_believed_for_long(void **state)
 	/* Its process runs, as far as anybody can see. */
 	rig->k.all[2].state = NODE_PAUSED;
 	model_kit_run(&rig->k, 2000);
-	assert_true(model_at(rig->m, 1, rig->k.at_us)->told);
+	assert_true(model_at(rig->m, 1, rig->k.at_us)->reported);
 	/* Asked for a moment that no news have reached yet. */
 	const struct sample *s = model_at(rig->m, 1, last_us + MODEL_STALE_US + 1);
-	assert_false(s->told);
+	assert_false(s->reported);
 	assert_int_equal(s->state, NODE_UP);
 	wanted(rig->m, EVENT_UNREACHABLE, 0, "");
 	model_kit_run(&rig->k, 2000);
 	wanted(rig->m, EVENT_UNREACHABLE, 1, "n2 is running, but has not responded for 3 s");
 	judged(rig->m, rig->k.at_us, HEALTH_DEGRADED, "n2 is unreachable");
-	assert_true(model_at(rig->m, 1, last_us + MODEL_STALE_US - 1)->told);
-	assert_false(model_at(rig->m, 1, last_us + MODEL_STALE_US)->told);
+	assert_true(model_at(rig->m, 1, last_us + MODEL_STALE_US - 1)->reported);
+	assert_false(model_at(rig->m, 1, last_us + MODEL_STALE_US)->reported);
 	/* Who looked at it comes to the same end, which is no news. */
 	model_kit_put(&rig->k, NEWS_LOOK, 2,
 		      json_pack("{s:s,s:i}", "state", "unreachable", "pid", 4712));
@@ -196,12 +196,12 @@ static void the_last_words_of_a_killed_node_do_not_revive_it(void **state)
 	model_kit_put(&rig->k, NEWS_STATUS, 1, words);
 	const struct sample *s = model_at(rig->m, 0, rig->k.at_us);
 	assert_int_equal(s->state, NODE_DOWN);
-	assert_false(s->told);
+	assert_false(s->reported);
 	wanted(rig->m, EVENT_UP, 0, "");
 	/* Another process is another matter, seen or not. */
 	rig->k.all[1].pid += 1;
 	model_kit_put(&rig->k, NEWS_STATUS, 1, model_kit_status(&rig->k, 1));
-	assert_true(model_at(rig->m, 0, rig->k.at_us)->told);
+	assert_true(model_at(rig->m, 0, rig->k.at_us)->reported);
 	wanted(rig->m, EVENT_UP, 1, "n1 is up");
 }
 

@@ -13,7 +13,8 @@ static struct typed checked(struct emit *m, struct typed t, const char *kind)
 {
 	const struct node_defaults *defaults = &m->c->session->variables->defaults;
 
-	if (!m->strict || m->in_rule || m->plain || !defaults->mysql || !emit_is_corrected(m))
+	if (!m->strict || m->in_rule || m->function_limit || !defaults->mysql ||
+	    !emit_is_corrected(m))
 		return t;
 	m->warns |= !defaults->rejects;
 	return VALUE(m, t, "my_checked_%(%,%)", kind, t, defaults->rejects);

@@ -522,7 +522,7 @@ struct typed call_resolve(struct emit *m, const struct ast *x)
 			  (x->first && call_is(x, "LAST_INSERT_ID"));
 	if ((!is_now(x) && times_call(m, x, &t)) || call_special(m, x, &t) ||
 	    clock_call(m, x, &t) || group_call(m, x, &t) || call_session(m, x, &t) ||
-	    call_rare(m, x, &t) || pattern_regexp_told(m, x, &t))
+	    call_rare(m, x, &t) || pattern_regexp_with_match_type(m, x, &t))
 		return t;
 	const struct ast *chain = call_many_replaces(m, x);
 	if (chain)

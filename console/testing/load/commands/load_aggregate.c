@@ -40,13 +40,13 @@ static int gather(struct cli *cli, const struct limits *l, uint32_t workers_n,
 	bool everywhere = strncmp(address, "0.0.0.0:", 8) == 0;
 	fprintf(stderr, "Waiting for %u workers; the report is at http://%s%s/\n", workers_n,
 		everywhere ? "localhost" : "", address + (everywhere ? 7 : 0));
-	int told = running_load_begin(coordinator_address(c));
+	int announcement = running_load_begin(coordinator_address(c));
 	watch(&(struct watch_options){
 		.coordinator = c,
 		.interval_ms = (uint32_t)cli_duration_ms(cli, "report-interval"),
 		.goes_on = goes_on,
 	});
-	running_load_end(told);
+	running_load_end(announcement);
 	*ret_aggregate = coordinator_look(c);
 	coordinator_free(c);
 	return *ret_aggregate ? 0 : err_set(e, ERR_NOMEM, "out of memory for the results");

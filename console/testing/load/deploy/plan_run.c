@@ -268,9 +268,9 @@ int plan_run(const struct plan_run_options *o, bool *ret_stopped, struct err *e)
 		rc = begin(&r, dir, project, e);
 	if (rc == 0) {
 		fprintf(stderr, "The report is at http://%s/\n", address);
-		int told = running_load_begin(address);
+		int announcement = running_load_begin(address);
 		rc = follow(&r, e);
-		running_load_end(told);
+		running_load_end(announcement);
 		if (o->keep)
 			tell_how_to_remove(&r);
 		else if (down(&r, rc ? NULL : e) && rc == 0)

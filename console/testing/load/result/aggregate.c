@@ -180,10 +180,10 @@ void aggregate_troubles(const struct aggregate *a, char *ret_text, size_t size)
 
 	for (size_t i = 0; i < a->workers_n; i++) {
 		const struct aggregate_worker *w = &a->workers[i];
-		bool told = w->state == WORKER_DONE;
-		for (size_t k = 0; k < i && !told; k++)
-			told = same_trouble(&a->workers[k], w);
-		if (told)
+		bool reported = w->state == WORKER_DONE;
+		for (size_t k = 0; k < i && !reported; k++)
+			reported = same_trouble(&a->workers[k], w);
+		if (reported)
 			continue;
 		text_put(&t, "%s%s", first ? "" : "; ", w->name);
 		for (size_t k = i + 1; k < a->workers_n; k++) {

@@ -39,7 +39,7 @@ struct join {
 	char *reports[REPORTS_MAX]; /* lines; a ring */
 	size_t reports_first, reports_n;
 	char *stage; /* a line, until the coordinator has answered it */
-	bool told_stage;
+	bool sent_stage;
 	uint32_t round, workers; /* of its answer */
 	struct result_stages stages;
 	char *result; /* a line */
@@ -54,7 +54,7 @@ struct join {
 	struct buf in, out;
 	size_t out_at;
 	bool reporting; /* `out` holds the first report */
-	bool told_ready[ROLL_PHASES], told_result;
+	bool sent_ready[ROLL_PHASES], sent_result;
 };
 
 static void wake(struct join *j)
@@ -135,12 +135,12 @@ static void connect_again(struct join *j)
 	buf_clear(&j->in);
 	buf_clear(&j->out);
 	j->out_at = 0;
-	j->reporting = j->told_result = false;
-	memset(j->told_ready, 0, sizeof j->told_ready);
+	j->reporting = j->sent_result = false;
+	memset(j->sent_ready, 0, sizeof j->sent_ready);
 	line_put(&j->out, json_pack("{si ss}", "drover_load", 1, "worker", j->worker));
 	pthread_mutex_lock(&j->lock);
 	j->connected = true;
-	j->told_stage = false;
+	j->sent_stage = false;
 	pthread_mutex_unlock(&j->lock);
 }
 
@@ -173,21 +173,21 @@ static void compose(struct join *j)
 	buf_clear(&j->out);
 	j->out_at = 0;
 	for (int i = 0; i < ROLL_PHASES; i++) {
-		if (!j->ready[i] || j->begun[i] || j->told_ready[i])
+		if (!j->ready[i] || j->begun[i] || j->sent_ready[i])
 			continue;
 		line_put(&j->out, json_pack("{ss}", "ready", join_phase_names[i]));
-		j->told_ready[i] = true;
+		j->sent_ready[i] = true;
 	}
 	if (j->out.len == 0 && j->reports_n > 0) {
 		const char *line = j->reports[j->reports_first];
 		buf_append(&j->out, line, strlen(line));
 		j->reporting = true;
-	} else if (j->out.len == 0 && j->stage && !j->told_stage) {
+	} else if (j->out.len == 0 && j->stage && !j->sent_stage) {
 		buf_append(&j->out, j->stage, strlen(j->stage));
-		j->told_stage = true;
-	} else if (j->out.len == 0 && j->result && !j->told_result) {
+		j->sent_stage = true;
+	} else if (j->out.len == 0 && j->result && !j->sent_result) {
 		buf_append(&j->out, j->result, strlen(j->result));
-		j->told_result = true;
+		j->sent_result = true;
 	}
 	pthread_mutex_unlock(&j->lock);
 }
@@ -453,7 +453,7 @@ int join_stage(struct join *j, double rate, const struct result_phase *measured,
 	pthread_mutex_lock(&j->lock);
 	j->stage = message(json_pack("{sI sf so*}", "stage", (json_int_t)j->round, "rate", rate,
 				     "measured", phase));
-	j->told_stage = false;
+	j->sent_stage = false;
 	if (!j->stage)
 		rc = err_set(e, ERR_NOMEM, "no memory to send the result of a stage");
 	wake(j);

@@ -53,15 +53,15 @@ void roll_tell(struct roll *r, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(r->news[r->news_n++ % NEWS_MAX], COORDINATOR_TEXT_MAX, fmt, ap);
 	va_end(ap);
-	if (r->news_n - r->news_told > NEWS_MAX)
-		r->news_told = r->news_n - NEWS_MAX;
+	if (r->news_n - r->news_reported > NEWS_MAX)
+		r->news_reported = r->news_n - NEWS_MAX;
 }
 
 bool roll_news(struct roll *r, char ret_text[COORDINATOR_TEXT_MAX])
 {
-	if (r->news_told == r->news_n)
+	if (r->news_reported == r->news_n)
 		return false;
-	memcpy(ret_text, r->news[r->news_told++ % NEWS_MAX], COORDINATOR_TEXT_MAX);
+	memcpy(ret_text, r->news[r->news_reported++ % NEWS_MAX], COORDINATOR_TEXT_MAX);
 	return true;
 }
 

@@ -36,7 +36,7 @@ struct roll {
 	uint32_t stage_workers; /* in the sum */
 	struct result_stages stages;
 	char news[32][COORDINATOR_TEXT_MAX]; /* a ring */
-	uint64_t news_told, news_n;
+	uint64_t news_reported, news_n;
 };
 
 int roll_init(struct roll *r, uint32_t workers_n, uint32_t missing_after_ms, uint64_t now_ms,

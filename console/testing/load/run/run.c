@@ -242,7 +242,7 @@ int run_local(const struct run_options *o, struct aggregate **ret_aggregate, boo
 		.all_or_none = true,
 	};
 	char older[64] = "";
-	int lock = -1, told = -1;
+	int lock = -1, announcement = -1;
 	int rc = o->listen ? coordinator_new(&r.coordinator, &c, e) : listen_nearby(&r, &c, e);
 
 	if (!rc)
@@ -255,7 +255,7 @@ int run_local(const struct run_options *o, struct aggregate **ret_aggregate, boo
 	if (!rc) {
 		fprintf(stderr, "%u workers; the report is at http://%s/\n", o->workers_n,
 			coordinator_address(r.coordinator));
-		told = running_load_begin(coordinator_address(r.coordinator));
+		announcement = running_load_begin(coordinator_address(r.coordinator));
 		rc = start_all(&r, e);
 		if (!rc)
 			watch(&(struct watch_options){.coordinator = r.coordinator,
@@ -274,7 +274,7 @@ int run_local(const struct run_options *o, struct aggregate **ret_aggregate, boo
 		if (!rc && !*ret_aggregate)
 			rc = err_set(e, ERR_NOMEM, "no memory for the results");
 	}
-	running_load_end(told);
+	running_load_end(announcement);
 	coordinator_free(r.coordinator);
 	free(r.processes);
 	if (lock >= 0)

@@ -27,7 +27,7 @@ static const json_t *files_of(const struct ui *ui, size_t node)
 {
 	const struct sample *s = model_at(ui->model, node, ui->at_us);
 
-	return s && s->told ? s->files : NULL;
+	return s && s->reported ? s->files : NULL;
 }
 
 static struct volume_row *row_of(struct files_view *f, const char *name)

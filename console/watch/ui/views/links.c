@@ -15,9 +15,9 @@ struct way links_way(const struct model *m, size_t from, size_t to, uint64_t at_
 	const struct link_status *out = NULL, *in = NULL;
 	struct way way = {.state = WAY_UNKNOWN, .rtt_us = -1, .heard_ms = -1};
 
-	if (sender && sender->told)
+	if (sender && sender->reported)
 		out = sample_link(sender, model_node(m, to)->id);
-	if (receiver && receiver->told)
+	if (receiver && receiver->reported)
 		in = sample_link(receiver, model_node(m, from)->id);
 	if (in)
 		way.heard_ms = in->heard_ms;

@@ -22,7 +22,7 @@ static const struct {
 
 static const struct group_status *group_of(const struct sample *s, unsigned group)
 {
-	return s && s->told ? sample_group(s, group) : NULL;
+	return s && s->reported ? sample_group(s, group) : NULL;
 }
 
 static uint64_t between(uint64_t before, uint64_t after, double share)

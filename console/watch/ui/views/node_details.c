@@ -42,9 +42,9 @@ static void draw_title(struct drawing *d)
 		return;
 	}
 	enum style style =
-		node_state_style(s->state == NODE_UP && !s->told ? NODE_PAUSED : s->state);
+		node_state_style(s->state == NODE_UP && !s->reported ? NODE_PAUSED : s->state);
 	x = pane_put(d->p, d->y, x, style, node_state_name(s->state));
-	if (s->state == NODE_UP && s->told) {
+	if (s->state == NODE_UP && s->reported) {
 		output_uptime(s->uptime_s, uptime, sizeof uptime);
 		x = pane_printf(d->p, d->y, x, STYLE_PLAIN, " for %s", uptime);
 	}
@@ -92,7 +92,7 @@ static void draw_following(struct drawing *d)
 static void draw_faults(struct drawing *d)
 {
 	char text[200];
-	uint32_t left_ms = d->s && d->s->told ? sample_faults(d->s, 0, text, sizeof text) : 0;
+	uint32_t left_ms = d->s && d->s->reported ? sample_faults(d->s, 0, text, sizeof text) : 0;
 
 	if (left_ms == 0)
 		return;
@@ -111,7 +111,7 @@ static void draw_text(struct drawing *d, int x, enum style style, const char *te
 /* Draws each problem with its remedy below it. */
 static void draw_problems(struct drawing *d)
 {
-	const json_t *list = d->s && d->s->told ? d->s->problems : NULL;
+	const json_t *list = d->s && d->s->reported ? d->s->problems : NULL;
 
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const json_t *at = json_array_get(list, i);
@@ -141,7 +141,7 @@ static void draw_graph(struct drawing *d, int x, int width, const char *name, en
 			: metric == METRIC_WRITES ? d->s->writes_per_s
 						  : d->s->reads_per_s;
 	/* Older values are only in the graph. */
-	if (!d->s || !d->s->told)
+	if (!d->s || !d->s->reported)
 		value = NAN;
 	if (!isnan(value) && (metric == METRIC_RSS || metric == METRIC_NETWORK))
 		graph_measured(value, GRAPH_BYTES, number, sizeof number);
@@ -389,7 +389,7 @@ int node_details_draw(const struct ui *ui, struct pane p, size_t node, int top,
 	draw_problems(&d);
 	draw_faults(&d);
 	/* The last values of a node that is gone are not current. */
-	if (d.s && (d.s->state != NODE_UP || !d.s->told))
+	if (d.s && (d.s->state != NODE_UP || !d.s->reported))
 		d.s = NULL;
 	int gap = gap_of(&d);
 	draw_graphs(&d);

@@ -65,7 +65,7 @@ bool node_keys_any_cut(const struct ui *ui, const void *state)
 		const struct sample *s = model_at(ui->model, i, model_end_us(ui->model));
 		if (model_node(ui->model, i)->cut_off)
 			return true;
-		for (uint32_t k = 0; s && s->told && k < s->links_n; k++) {
+		for (uint32_t k = 0; s && s->reported && k < s->links_n; k++) {
 			if (s->links[k].cut_in || s->links[k].cut_out)
 				return true;
 		}

@@ -20,7 +20,7 @@ struct row {
 	size_t i;
 	const struct model_node *node;
 	const struct sample *s; /* NULL: nothing is known */
-	bool told;		/* its numbers are current */
+	bool reported;		/* its numbers are current */
 	unsigned groups, leads;
 	enum role role; /* of group 1 */
 	uint64_t term, committed, applied, lag_entries;
@@ -32,8 +32,8 @@ static void row_of(const struct model *m, size_t i, uint64_t at_us, struct row *
 {
 	struct row r = {.model = m, .i = i, .node = model_node(m, i), .s = model_at(m, i, at_us)};
 
-	r.told = r.s && r.s->state == NODE_UP && r.s->told;
-	for (uint32_t k = 0; r.told && k < r.s->groups_n; k++) {
+	r.reported = r.s && r.s->state == NODE_UP && r.s->reported;
+	for (uint32_t k = 0; r.reported && k < r.s->groups_n; k++) {
 		const struct group_status *g = &r.s->groups[k];
 		if (g->group == 0)
 			continue;
@@ -69,7 +69,7 @@ static enum style role_cell(const struct row *r, char *text, size_t size)
 		snprintf(text, size, "removed");
 		return STYLE_DIM;
 	}
-	if (!r->s || r->s->state != NODE_UP || !r->told) {
+	if (!r->s || r->s->state != NODE_UP || !r->reported) {
 		enum node_state state =
 			r->s && r->s->state != NODE_UP ? r->s->state : NODE_UNREACHABLE;
 		snprintf(text, size, "%s", r->s ? node_state_name(state) : "-");
@@ -92,7 +92,7 @@ static bool is_replica(const struct model_node *node)
 
 static enum style follows_cell(const struct row *r, char *text, size_t size)
 {
-	if (!is_replica(r->node) || !r->told) {
+	if (!is_replica(r->node) || !r->reported) {
 		snprintf(text, size, "-");
 		return STYLE_DIM;
 	}
@@ -116,7 +116,7 @@ static double value_of(const struct row *r, enum node_column column)
 		return !r->trouble[0];
 	if (column == NODE_COLUMN_PID)
 		return r->s && r->s->pid && r->s->state != NODE_DOWN ? r->s->pid : NAN;
-	if (!r->told)
+	if (!r->reported)
 		return NAN;
 	switch (column) {
 	case NODE_COLUMN_ROLE:
@@ -447,7 +447,7 @@ static void draw_state(const struct node_table *t, struct pane p, int y, const s
 	if (t->selected >> r->i & 1)
 		pane_glyph(p, y, 0, STYLE_SELECTED, GLYPH_MARK);
 	if (r->s)
-		pane_glyph(p, y, 2, node_state_style(r->told ? NODE_UP : r->s->state),
+		pane_glyph(p, y, 2, node_state_style(r->reported ? NODE_UP : r->s->state),
 			   node_state_glyph(r->s->state));
 	else
 		pane_put(p, y, 2, STYLE_DIM, "-");

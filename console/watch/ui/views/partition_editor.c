@@ -76,8 +76,8 @@ static struct pane place(const struct ui *ui, const void *state, struct pane scr
 {
 	const struct editor *v = state;
 	struct plan_line lines[PLAN_LINES_MAX];
-	int told = (int)plan_tell(&v->plan, ui->model, lines);
-	int h = 2 + LINES_FIXED + (int)v->n + told;
+	int lines_n = (int)plan_tell(&v->plan, ui->model, lines);
+	int h = 2 + LINES_FIXED + (int)v->n + lines_n;
 	int w = screen.w < WIDTH_MAX + BESIDE_MIN ? screen.w : WIDTH_MAX;
 
 	/* Leave the line with the hints free. */
@@ -189,12 +189,12 @@ static void draw(struct ui *ui, void *state, struct pane screen)
 	size_t row;
 
 	find_nodes(ui, v);
-	size_t told = plan_tell(&v->plan, ui->model, lines);
+	size_t lines_n = plan_tell(&v->plan, ui->model, lines);
 	/* If there are too few lines, blank lines are dropped first, and then the last
 	 * explanations. */
-	int spare = p.h - (LINES_FIXED + (int)v->n + (int)told);
+	int spare = p.h - (LINES_FIXED + (int)v->n + (int)lines_n);
 	int blank = spare >= 0;
-	int room = p.h - 3 - 2 * blank - (int)told;
+	int room = p.h - 3 - 2 * blank - (int)lines_n;
 	room = room < 3 ? 3 : room;
 	list_fit(&v->list, v->n, (size_t)room);
 	plan_lost(&v->plan, ui->model, lost);
@@ -204,7 +204,7 @@ static void draw(struct ui *ui, void *state, struct pane screen)
 		draw_node(ui, v, p, y, row, lost);
 	draw_shapes(ui, v, p, y + blank);
 	y += 1 + blank;
-	for (size_t i = 0; i < told && y < p.h - 1; i++)
+	for (size_t i = 0; i < lines_n && y < p.h - 1; i++)
 		draw_line(p, y++, &lines[i]);
 	plan_command(&v->plan, ui->model, command, sizeof command);
 	if (command[0]) {

@@ -240,7 +240,7 @@ static void tell_leaders(struct plan_description *t, uint64_t can_lead, unsigned
 		if (!leads || (can_lead >> k & 1))
 			continue;
 		struct text line = next_line(t, PLAN_NOTE);
-		double writes = s && s->told ? s->writes_per_s : 0;
+		double writes = s && s->reported ? s->writes_per_s : 0;
 		text_put(&line, "%s leads ", node->name);
 		if (leads > 1)
 			text_put(&line, "%u groups ", leads);

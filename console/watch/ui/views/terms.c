@@ -50,7 +50,8 @@ static void learn(struct terms *terms, const struct model *m, unsigned group,
 		*piece = (struct term_piece){.leader = model_leader(m, group, at_us)};
 		for (size_t i = 0; i < nodes; i++) {
 			const struct sample *s = model_at(m, i, at_us);
-			const struct group_status *g = s && s->told ? sample_group(s, group) : NULL;
+			const struct group_status *g =
+				s && s->reported ? sample_group(s, group) : NULL;
 			piece->looks[i] = look_of(s, g);
 			if (g && g->term > piece->term)
 				piece->term = g->term;

@@ -1,9 +1,9 @@
-/* The plain reads of a transaction with an isolation level, and their log.
+/* The non-locking reads of a transaction with an isolation level, and their log.
  *
  * Until the transaction writes or locks, they run on this node: on its snapshot (read_views.h), or
  * as linearizable reads at READ COMMITTED. After that they go to the leader, unless the snapshot
  * is known to suffice (written.h). The leader answers them or sends them back to the snapshot
- * (agent/store/transaction/plain.h).
+ * (agent/store/transaction/nonlocking.h).
  *
  * A permanent table that is newer than the snapshot can be read only while no other transaction has
  * changed the query's tables; otherwise the query fails with 1412.
@@ -12,10 +12,10 @@
  * anything may have been read. A streamed result has no hash, so it counts as changed if one of its
  * tables has.
  *
- * Threads: the session's loop; plain_reads_log() the one that has the connection.
+ * Threads: the session's loop; nonlocking_reads_log() the one that has the connection.
  */
-#ifndef DROVER_AGENT_MYSQL_SESSION_PLAIN_READS_H
-#define DROVER_AGENT_MYSQL_SESSION_PLAIN_READS_H
+#ifndef DROVER_AGENT_MYSQL_SESSION_NONLOCKING_READS_H
+#define DROVER_AGENT_MYSQL_SESSION_NONLOCKING_READS_H
 
 #include "common/proto/isolation.h"
 
@@ -27,17 +27,18 @@ struct read_log {
 };
 
 /* Is run.d such a read? `locks`: it has a locking clause that takes effect. */
-bool plain_reads_include(const struct mysql_session *s, bool locks);
-/* Call with the answer to a request with SQL_PLAIN. true: the statement goes on, or has failed. */
-bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a);
+bool nonlocking_reads_include(const struct mysql_session *s, bool locks);
+/* Call with the answer to a request with SQL_NONLOCKING. true: the statement goes on, or has
+ * failed. */
+bool nonlocking_reads_go_on(struct mysql_session *s, const struct sql_answer *a);
 /* Whether the client may have learnt something about rows: from a result, its first parts, or some
  * errors. */
-bool plain_reads_has_run(const struct mysql_session *s, const struct sql_answer *a);
+bool nonlocking_reads_has_run(const struct mysql_session *s, const struct sql_answer *a);
 /* Whether the leader checks the transaction's reads. */
-bool plain_reads_are_validated(const struct mysql_session *s);
+bool nonlocking_reads_are_validated(const struct mysql_session *s);
 /* Call with each such answer to a step. */
-void plain_reads_log(struct mysql_session *s, const struct sql_answer *a);
+void nonlocking_reads_log(struct mysql_session *s, const struct sql_answer *a);
 /* Fills run.context for a step to the leader. */
-void plain_reads_put_context(struct mysql_session *s);
+void nonlocking_reads_put_context(struct mysql_session *s);
 
 #endif

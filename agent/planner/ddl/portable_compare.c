@@ -1,6 +1,6 @@
 /* Comparisons of a column with number literals in stored definitions, where the column's values
  * are not SQLite's numbers: the literals get the column's stored form. */
-#include "agent/planner/ddl/plain.h"
+#include "agent/planner/ddl/portable.h"
 #include "agent/planner/expr/compare.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/number.h"
@@ -77,7 +77,7 @@ static const struct my_column *column_of(const struct emit *m, const struct my_t
 	return typed_is_large(typed) || my_type_keyed(typed.type) ? &t->columns[i] : NULL;
 }
 
-bool define_plain_compare(struct emit *m, const struct my_table *t, const struct ast *x)
+bool define_portable_compare(struct emit *m, const struct my_table *t, const struct ast *x)
 {
 	const struct ast *second = x->first->next, *literal = second;
 	const char *sign = compare_sign(x->word), *row;

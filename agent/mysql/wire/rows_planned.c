@@ -1,4 +1,4 @@
-/* A result's columns as the planner told them, and as MariaDB 10.11 or MySQL 8.4 describes them. */
+/* A result's columns as the planner types them, and as MariaDB 10.11 or MySQL 8.4 describes them. */
 #include "agent/mysql/wire/rows.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/schema/table.h"
@@ -9,14 +9,14 @@
 /* What the values of a type are in SQLite. */
 enum holds { ANYTHING, WHOLE, NUMBER, DECIMAL, MOMENT, TEXT };
 
-struct told_type {
+struct planned_type {
 	enum packet_type type;
 	enum holds holds;
 	uint32_t length; /* where the type has none of its own */
 	uint8_t bits;	 /* of whole numbers */
 };
 
-static const struct told_type types[] = {
+static const struct planned_type types[] = {
 	[MY_UNKNOWN] = {TYPE_NULL, ANYTHING, 0, 0},
 	[MY_NULL] = {TYPE_NULL, ANYTHING, 0, 0},
 	[MY_TINYINT] = {TYPE_TINY, WHOLE, 4, 8},
@@ -64,13 +64,13 @@ static enum rows_form form_of(struct my_type t)
 	case MY_DOUBLE:
 		return t.scale < MY_SCALE_NONE ? ROWS_DECIMAL
 		       : t.base == MY_FLOAT    ? ROWS_FLOAT
-					       : ROWS_PLAIN;
+					       : ROWS_VERBATIM;
 	default:
-		return t.zerofill ? ROWS_ZEROS : t.is_unsigned ? ROWS_UNSIGNED : ROWS_PLAIN;
+		return t.zerofill ? ROWS_ZEROS : t.is_unsigned ? ROWS_UNSIGNED : ROWS_VERBATIM;
 	}
 }
 
-static bool fits(const struct told_type *t, const struct rows_column *c, int64_t v)
+static bool fits(const struct planned_type *t, const struct rows_column *c, int64_t v)
 {
 	if (t->bits == 64)
 		return true;
@@ -79,7 +79,7 @@ static bool fits(const struct told_type *t, const struct rows_column *c, int64_t
 	return v >= -(1ll << (t->bits - 1)) && v < 1ll << (t->bits - 1);
 }
 
-static bool holds(const struct told_type *t, const struct rows_column *c, const struct value *v)
+static bool holds(const struct planned_type *t, const struct rows_column *c, const struct value *v)
 {
 	uint64_t large;
 
@@ -109,9 +109,9 @@ static bool holds(const struct told_type *t, const struct rows_column *c, const 
 }
 
 /* A SQLite table's DECIMAL column may also hold strings, which only look like a long decimal. */
-static bool is_stray(const struct plan_column *told, const struct value *v)
+static bool is_stray(const struct plan_column *planned, const struct value *v)
 {
-	return told->type.base == MY_DECIMAL && told->flags & MY_FREE &&
+	return planned->type.base == MY_DECIMAL && planned->flags & MY_FREE &&
 	       (v->type == VALUE_TEXT || v->type == VALUE_BLOB);
 }
 
@@ -121,15 +121,15 @@ static enum my_base sent_base(const struct plan_column *c)
 										  : c->type.base;
 }
 
-void rows_take_told(struct wire_rows *rows)
+void rows_take_planned(struct wire_rows *rows)
 {
 	struct rd values = rows->values;
 
 	for (uint32_t i = 0; i < rows->columns_n; i++) {
 		struct rows_column *c = &rows->columns[i];
-		struct my_type t = rows->told[i].type;
-		c->name = rows->told[i].name;
-		c->type = types[sent_base(&rows->told[i])].type;
+		struct my_type t = rows->planned[i].type;
+		c->name = rows->planned[i].name;
+		c->type = types[sent_base(&rows->planned[i])].type;
 		c->form = form_of(t);
 		c->scale = t.scale;
 		c->width = t.length ? t.length : types[t.base].length;
@@ -143,8 +143,8 @@ void rows_take_told(struct wire_rows *rows)
 		for (uint32_t i = 0; i < rows->columns_n; i++) {
 			struct value v = value_get(&values);
 			struct rows_column *c = &rows->columns[i];
-			c->sure = c->sure && holds(&types[sent_base(&rows->told[i])], c, &v) &&
-				  !is_stray(&rows->told[i], &v);
+			c->sure = c->sure && holds(&types[sent_base(&rows->planned[i])], c, &v) &&
+				  !is_stray(&rows->planned[i], &v);
 			uint8_t scale = c->open_scale ? rows_scale_of(&v) : 0;
 			c->most_scale = scale > c->most_scale ? scale : c->most_scale;
 			/* A blob is an integer from 2^63 on. For a sum with a parameter, the
@@ -154,14 +154,14 @@ void rows_take_told(struct wire_rows *rows)
 	}
 }
 
-bool rows_fits_told(const struct wire_rows *r, uint32_t i, const struct value *v)
+bool rows_fits_planned(const struct wire_rows *r, uint32_t i, const struct value *v)
 {
-	const struct told_type *t = &types[sent_base(&r->told[i])];
+	const struct planned_type *t = &types[sent_base(&r->planned[i])];
 	const struct rows_column *c = &r->columns[i];
 
 	if (r->binary && v->type == VALUE_BLOB && c->type == TYPE_LONGLONG && !c->is_unsigned)
 		return false;
-	if (is_stray(&r->told[i], v))
+	if (is_stray(&r->planned[i], v))
 		return false;
 	/* As text, a date is sent as it is, so that it need not be parsed. */
 	return t->holds == TEXT || (t->holds == MOMENT && !r->binary && v->type == VALUE_TEXT) ||
@@ -291,25 +291,27 @@ static struct slice shorten(struct slice name)
 void rows_describe(const struct wire_rows *r, uint32_t i, struct packet_column *ret_column)
 {
 	const struct rows_column *c = &r->columns[i];
-	const struct plan_column *told = r->told ? &r->told[i] : NULL;
+	const struct plan_column *planned = r->planned ? &r->planned[i] : NULL;
 	struct packet_column p = {.name = shorten(c->name), .type = c->type};
 
-	if (told) {
-		p.database = told->database;
-		p.table = told->table;
-		p.original_table = told->original_table;
-		p.original = told->original;
+	if (planned) {
+		p.database = planned->database;
+		p.table = planned->table;
+		p.original_table = planned->original_table;
+		p.original = planned->original;
 	}
-	if (told && c->sure) {
-		p.length = length_of(told->type);
-		p.type = type_by_length(told, c->type);
-		p.flags = column_flags(told);
+	if (planned && c->sure) {
+		p.length = length_of(planned->type);
+		p.type = type_by_length(planned, c->type);
+		p.flags = column_flags(planned);
 		if (c->is_unsigned && c->type == TYPE_LONGLONG)
 			p.flags |= COLUMN_UNSIGNED;
-		p.decimals = my_type_text(told->type) && !told->original.n ? 39 : told->type.scale;
-		p.charset = my_type_text(told->type) ? CHARSET_UTF8MB4 : CHARSET_BINARY;
+		p.decimals = my_type_text(planned->type) && !planned->original.n
+				     ? 39
+				     : planned->type.scale;
+		p.charset = my_type_text(planned->type) ? CHARSET_UTF8MB4 : CHARSET_BINARY;
 		if (r->compat)
-			describe_as_mysql(r, told, &p);
+			describe_as_mysql(r, planned, &p);
 	} else {
 		describe_guessed(c, &p);
 	}

@@ -1,6 +1,6 @@
 /* A transaction's own rows, as statements for its snapshot. Records have only the changed columns,
  * so they are applied once more, and SQLite's hook reports the whole rows. */
-#include "agent/store/transaction/plain.h"
+#include "agent/store/transaction/nonlocking.h"
 
 #include "common/mysql/temporary.h"
 #include "common/proto/own_tables.h"
@@ -170,7 +170,7 @@ static int put_temporaries(struct rows_writer *w, const struct transaction *t, s
 		const struct schema_object *o = &s->objects[i];
 		struct slice name = slice_str(o->name);
 		if (!o->index && name.n > TEMPORARY_NAME_AT && temporary_is(name) &&
-		    (plain_has_written(t, o->table) ||
+		    (nonlocking_has_written(t, o->table) ||
 		     memmem(query.p, query.n, name.p, TEMPORARY_NAME_AT)))
 			code = put_definition(w, o->name, e);
 	}
@@ -187,8 +187,8 @@ static int put_records(struct rows_writer *w, struct transaction *t, struct err 
 	return code;
 }
 
-int plain_put_rows(struct transaction *t, uint64_t from, bool own, struct store_request *r,
-		   struct err *e)
+int nonlocking_put_rows(struct transaction *t, uint64_t from, bool own, struct store_request *r,
+			struct err *e)
 {
 	struct rows_writer w = {.ns = t->ns, .from = from, .done = from, .statements.b = &w.out};
 

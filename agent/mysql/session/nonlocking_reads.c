@@ -1,10 +1,10 @@
-#include "agent/mysql/session/plain_reads.h"
+#include "agent/mysql/session/nonlocking_reads.h"
 
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 
-bool plain_reads_include(const struct mysql_session *s, bool locks)
+bool nonlocking_reads_include(const struct mysql_session *s, bool locks)
 {
 	const struct plan *d = &s->run.d;
 
@@ -43,7 +43,7 @@ static void read_snapshot(struct mysql_session *s, struct read_view *p,
 	}
 	read_views_use(s, p);
 
-	submit_query(s, SQL_PLAIN | SQL_CONTEXT);
+	submit_query(s, SQL_NONLOCKING | SQL_CONTEXT);
 }
 
 static bool lacks_object(const struct sql_answer *a)
@@ -54,12 +54,12 @@ static bool lacks_object(const struct sql_answer *a)
 	       reason == REASON_NO_INDEX || reason == REASON_NO_FUNCTION;
 }
 
-bool plain_reads_has_run(const struct mysql_session *s, const struct sql_answer *a)
+bool nonlocking_reads_has_run(const struct mysql_session *s, const struct sql_answer *a)
 {
 	return a->status == 0 || s->parts.first_id || (a->status == ERR_SQL && !lacks_object(a));
 }
 
-bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
+bool nonlocking_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct query_run *run = &s->run;
 	struct read_view *p = read_views_find(s, run->database);
@@ -89,7 +89,7 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 	return true;
 }
 
-bool plain_reads_are_validated(const struct mysql_session *s)
+bool nonlocking_reads_are_validated(const struct mysql_session *s)
 {
 	return s->level == ISOLATION_SERIALIZABLE || s->variables.snapshot_isolation;
 }
@@ -120,7 +120,7 @@ static uint64_t hash_of(const struct mysql_session *s, const struct sql_answer *
 	return a->status ? ISOLATION_FAILED : isolation_hash(a->results);
 }
 
-void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
+void nonlocking_reads_log(struct mysql_session *s, const struct sql_answer *a)
 {
 	const struct query_run *run = &s->run;
 	struct read_view *p = read_views_find(s, run->database);
@@ -128,13 +128,13 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 	struct isolation_rows own;
 	struct sql_request q;
 
-	if (!a->status && !run->snapshot_client && plain_reads_are_validated(s))
+	if (!a->status && !run->snapshot_client && nonlocking_reads_are_validated(s))
 		s->read_log.sent = log->len;
 	if (run->attached.len) {
 		log_attached(s);
 		return;
 	}
-	if (!p || p->unlogged || !(run->flags & SQL_PLAIN) || isolation_rows_get(a, &own) ||
+	if (!p || p->unlogged || !(run->flags & SQL_NONLOCKING) || isolation_rows_get(a, &own) ||
 	    !sql_request_decode(buf_slice(&run->body), &q))
 		return;
 	p->unlogged = log->len + q.statements.n > ISOLATION_READS_BYTES_MAX;
@@ -146,7 +146,7 @@ void plain_reads_log(struct mysql_session *s, const struct sql_answer *a)
 					.statements = p->unlogged ? slice_str("") : q.statements});
 }
 
-void plain_reads_put_context(struct mysql_session *s)
+void nonlocking_reads_put_context(struct mysql_session *s)
 {
 	struct query_run *run = &s->run;
 	const struct read_view *p = read_views_find(s, run->database);
@@ -155,7 +155,7 @@ void plain_reads_put_context(struct mysql_session *s)
 				      .records = p ? p->records : 0,
 				      .offset = log->sent,
 				      .data = slice_str("")};
-	bool sends = plain_reads_are_validated(s) && run->step != SQL_STEP_ROLLBACK;
+	bool sends = nonlocking_reads_are_validated(s) && run->step != SQL_STEP_ROLLBACK;
 
 	if (sends && log->entries.len > log->sent)
 		c.data = slice_of(log->entries.data + log->sent, log->entries.len - log->sent);

@@ -1,4 +1,4 @@
-/* A plain read of an isolated transaction that has written or locked (SQL_PLAIN).
+/* A non-locking read of an isolated transaction that has written or locked (SQL_NONLOCKING).
  *
  * At READ COMMITTED it runs on the writer. At the higher levels it does so if none of its tables
  * has changed since the snapshot, or if it finds by unique keys only rows that are unchanged or its
@@ -12,19 +12,19 @@
  *
  * Threads: the store's.
  */
-#ifndef DROVER_AGENT_STORE_TRANSACTION_PLAIN_H
-#define DROVER_AGENT_STORE_TRANSACTION_PLAIN_H
+#ifndef DROVER_AGENT_STORE_TRANSACTION_NONLOCKING_H
+#define DROVER_AGENT_STORE_TRANSACTION_NONLOCKING_H
 
 #include "agent/store/transaction/transact.h"
 
 /* Sets r->status. *ret_done is false if the step must run like a write, so that it can continue
  * offloaded. A returned error concerns the whole batch. */
-int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e);
+int nonlocking_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e);
 
 /* Fills r's results (isolation_rows) with the definitions of temporary tables and, if `own`, the
  * rows of the records from `from` on. Errors are those of transact_resume(). */
-int plain_put_rows(struct transaction *t, uint64_t from, bool own, struct store_request *r,
-		   struct err *e);
-bool plain_has_written(const struct transaction *t, uint64_t table);
+int nonlocking_put_rows(struct transaction *t, uint64_t from, bool own, struct store_request *r,
+			struct err *e);
+bool nonlocking_has_written(const struct transaction *t, uint64_t table);
 
 #endif

@@ -1,4 +1,4 @@
-#include "agent/planner/ddl/plain.h"
+#include "agent/planner/ddl/portable.h"
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
@@ -35,13 +35,13 @@ static bool fill(struct plain_text *p, const char *pattern, const struct ast *fi
 
 #define REMAINDER "(%1-%2*CAST(%1/%2 AS INTEGER))" /* SQLite's % cuts fractions off first */
 
-struct plain_function {
+struct portable_function {
 	const char *name;
 	int arguments;
 	const char *pattern;
 };
 
-static const struct plain_function calls[] = {
+static const struct portable_function calls[] = {
 	{"ABS", 1, "abs(%1)"},
 	{"CHAR_LENGTH", 1, "length(%1)"},
 	{"CHARACTER_LENGTH", 1, "length(%1)"},
@@ -91,7 +91,7 @@ static const struct plain_function calls[] = {
 };
 
 /* In a table's definition, where an argument has the same value each time that it is written. */
-static const struct plain_function calls_of_row[] = {
+static const struct portable_function calls_of_row[] = {
 	{"CEIL", 1, "(CAST(%1 AS INTEGER)+(%1>CAST(%1 AS INTEGER)))"},
 	{"CEILING", 1, "(CAST(%1 AS INTEGER)+(%1>CAST(%1 AS INTEGER)))"},
 	{"DATEDIFF", 2, "CAST(julianday(substr(%1,1,10))-julianday(substr(%2,1,10)) AS INTEGER)"},
@@ -110,7 +110,7 @@ static bool is_call(const struct ast *x, const char *name)
 
 static bool is_of_row(const struct plain_text *p)
 {
-	return p->t && !p->m->plain;
+	return p->t && !p->m->function_limit;
 }
 
 static bool put_list(struct plain_text *p, const struct ast *first, const char *between)
@@ -220,7 +220,7 @@ static bool put_call(struct plain_text *p, const struct ast *x)
 	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++)
 		if (calls[i].arguments == n && is_call(x, calls[i].name))
 			return fill(p, calls[i].pattern, x->first);
-	return p->m->plain && put_other_call(p, x);
+	return p->m->function_limit && put_other_call(p, x);
 }
 
 /* --- what queries have besides --- */
@@ -320,7 +320,7 @@ static bool put_other_call(struct plain_text *p, const struct ast *x)
 		return ok;
 	if (!x->first && call_session(p->m, x, &t))
 		ok = true;
-	else if (p->m->plain == PLAIN_RELEASED)
+	else if (p->m->function_limit == FUNCTION_LIMIT_RELEASED)
 		return put_released(p, x);
 	else
 		ok = call_of_sqlite(p->m, x, &t);
@@ -360,8 +360,8 @@ static bool put_query(struct plain_text *p, const char *before, const struct ast
 	emit_term(p->m, queries_resolve(p->m, query, NULL));
 	emit_put(p->m, ")");
 	return emit_ok(p->m) &&
-	       (p->m->plain == PLAIN_RELEASED ||
-		define_is_plain(slice_of(p->m->out->data + at, p->m->out->len - at)));
+	       (p->m->function_limit == FUNCTION_LIMIT_RELEASED ||
+		define_is_portable(slice_of(p->m->out->data + at, p->m->out->len - at)));
 }
 
 static bool put_other(struct plain_text *p, const struct ast *x)
@@ -419,7 +419,7 @@ static bool put_column(struct plain_text *p, const struct ast *x)
 
 	if (p->m->row && (now || was)) {
 		emit_put(p->m, now ? "NEW." : "OLD.");
-	} else if (!p->t && p->m->plain) {
+	} else if (!p->t && p->m->function_limit) {
 		emit_term(p->m, resolve_raw(p->m, x).term);
 		return emit_ok(p->m);
 	} else if (!p->t || my_table_column(p->t, x->text) == UINT32_MAX ||
@@ -478,7 +478,7 @@ static bool put_shifted(struct plain_text *p, const struct ast *x)
 {
 	const struct ast *by = x->first->next;
 
-	if (p->m->plain != PLAIN_RELEASED || !fill(p, "date_shift(%1,", x->first))
+	if (p->m->function_limit != FUNCTION_LIMIT_RELEASED || !fill(p, "date_shift(%1,", x->first))
 		return false;
 	emit_put(p->m, x->word == S_MINUS ? "-(" : "(");
 	bool ok = put(p, by->first);
@@ -516,16 +516,16 @@ static bool put_operator(struct plain_text *p, const struct ast *x)
 		emit_put(p->m, ")");
 		return ok;
 	}
-	if (x->word == W_IN && second->kind == AST_SUBQUERY && p->m->plain)
+	if (x->word == W_IN && second->kind == AST_SUBQUERY && p->m->function_limit)
 		return put(p, x->first) && put_query(p, not ? " NOT IN (" : " IN (", second->first);
 	if ((x->word == S_PLUS || x->word == S_MINUS) && second->kind == AST_INTERVAL)
 		return put_shifted(p, x);
-	if (x->word == W_LIKE && p->m->plain && !second->next)
+	if (x->word == W_LIKE && p->m->function_limit && !second->next)
 		return fill(p,
 			    not ? "(%1 NOT LIKE (%2) ESCAPE '\\')" : "(%1 LIKE (%2) ESCAPE '\\')",
 			    x->first);
 	if ((x->word == W_LIKE && !is_simple_pattern(second)) ||
-	    (x->word == W_REGEXP && p->m->plain != PLAIN_RELEASED))
+	    (x->word == W_REGEXP && p->m->function_limit != FUNCTION_LIMIT_RELEASED))
 		return false;
 	if (is_of_row(p) && (x->word == W_MOD || x->word == W_DIV))
 		return fill(p, x->word == W_MOD ? REMAINDER : "CAST(%1/%2 AS INTEGER)", x->first);
@@ -570,17 +570,17 @@ static bool put(struct plain_text *p, const struct ast *x)
 	case AST_COLUMN:
 		return put_column(p, x);
 	case AST_OP:
-		return define_plain_compare(p->m, p->t, x) || put_operator(p, x);
+		return define_portable_compare(p->m, p->t, x) || put_operator(p, x);
 	case AST_CASE:
 		return put_case(p, x);
 	case AST_CALL:
 		return put_call(p, x);
 	default:
-		return p->m->plain && put_other(p, x);
+		return p->m->function_limit && put_other(p, x);
 	}
 }
 
-bool define_plain(struct emit *m, const struct my_table *t, const struct ast *x)
+bool define_portable(struct emit *m, const struct my_table *t, const struct ast *x)
 {
 	struct plain_text p = {m, t};
 	size_t at = m->out->len;
@@ -591,7 +591,7 @@ bool define_plain(struct emit *m, const struct my_table *t, const struct ast *x)
 	return ok;
 }
 
-bool define_plain_shown(struct emit *m, const struct ast *x)
+bool define_portable_shown(struct emit *m, const struct ast *x)
 {
 	struct plain_text p = {m, NULL};
 	size_t at = m->out->len;

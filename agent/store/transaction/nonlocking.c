@@ -1,4 +1,4 @@
-#include "agent/store/transaction/plain.h"
+#include "agent/store/transaction/nonlocking.h"
 
 #include "agent/store/footprint/footprint.h"
 #include "agent/store/transaction/partial.h"
@@ -19,7 +19,7 @@ struct table_survey {
 	uint32_t found_n;
 };
 
-bool plain_has_written(const struct transaction *t, uint64_t table)
+bool nonlocking_has_written(const struct transaction *t, uint64_t table)
 {
 	const struct locks *l = &t->ns->transactions.locks;
 	const struct lock *k = locks_find(l, table, &t->owner);
@@ -48,9 +48,9 @@ static int survey(void *ctx, const struct footprint *f, struct rd params, struct
 	s->points &= f->tables.n == 0 || (footprint_is_point(f) && f->finders_n == 1);
 	for (uint32_t i = 0; i < f->tables.n; i++) {
 		uint64_t table = f->tables.tables[i];
-		s->own |= plain_has_written(s->t, table);
-		s->redefined |= plain_has_written(s->t, table) && is_redefined(s, table);
-		s->others |= x->live && x->live != s->t && plain_has_written(x->live, table);
+		s->own |= nonlocking_has_written(s->t, table);
+		s->redefined |= nonlocking_has_written(s->t, table) && is_redefined(s, table);
+		s->others |= x->live && x->live != s->t && nonlocking_has_written(x->live, table);
 		s->changed |= history_table_changed(&x->history, table, s->snapshot);
 		s->uncommitted |= history_table_changed(&x->history, table, x->history.committed);
 	}
@@ -139,10 +139,10 @@ static int send_back(const struct table_survey *s, uint64_t records, struct stor
 					"a table was redefined after the snapshot");
 		return 0;
 	}
-	return plain_put_rows(s->t, records, s->own, r, e);
+	return nonlocking_put_rows(s->t, records, s->own, r, e);
 }
 
-int plain_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e)
+int nonlocking_read(struct transaction *t, struct store_request *r, bool *ret_done, struct err *e)
 {
 	struct namespace *ns = t->ns;
 	struct isolation_context context;
