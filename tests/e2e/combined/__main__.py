@@ -1,4 +1,4 @@
-"""Runs all features at once against three voters, a replica and a proxy. The exit status is 1 on a fault.
+"""Runs all features at once against three voters, two replicas and a proxy. Exits with 1 on a fault.
 
 A round lasts until every kind of fault has happened and every operation has succeeded often enough. A short
 round needs only one success of each feature. Then the clients stop, and the oracles run.
@@ -7,6 +7,7 @@ round needs only one success of each feature. Then the clients stop, and the ora
     faults.py    kills, stops and partitions
     ledger.py    what the clients were told, and whether a snapshot agrees with it
     oracles.py   the ledger, verify, dump and reload, and restore
+    names.py     the current names of the shared tables, which reshape.py changes
     errors.py    the errors that an operation can list as allowed
     schema.py    the tables, and what holds in every snapshot of them
 """
@@ -38,13 +39,16 @@ def parse_arguments():
     return parser.parse_args()
 
 
-def load_jobs(world, names):
+def load_modules(names):
     names = names or sorted(path.stem for path in Path(__file__).with_name("jobs").glob("*.py"))
-    modules = [importlib.import_module(f"jobs.{name}") for name in names]
-    return [job.Job(world, module, i) for module in modules for i in range(getattr(module, "THREADS", 1))]
+    return [importlib.import_module(f"jobs.{name}") for name in names]
 
 
-def run_round(world, jobs, number, short):
+def functions_named(name, modules):
+    return [getattr(module, name) for module in modules if hasattr(module, name)]
+
+
+def run_round(world, jobs, checks, number, short):
     began = time.monotonic()
     world.tally.begin_round(goal for each in jobs for goal in each.goals())
     world.resting.clear()
@@ -54,7 +58,7 @@ def run_round(world, jobs, number, short):
     world.resting.set()
     world.wait_for_work(lambda: [f"the end of {thread.name}" for thread in threads if thread.is_alive()])
     worked = time.monotonic()
-    oracles.run_all(world, number, began, worked)
+    oracles.run_all(world, number, began, worked, checks)
     print(f"round {number}: {worked - began:.0f} s of work, {time.monotonic() - worked:.0f} s of checks",
           flush=True)
 
@@ -62,9 +66,12 @@ def run_round(world, jobs, number, short):
 def run(world, arguments):
     end = time.monotonic() + arguments.duration
     schema.create(world)
-    jobs = load_jobs(world, [name for name in arguments.jobs.split(",") if name])
+    modules = load_modules([name for name in arguments.jobs.split(",") if name])
+    for prepare in functions_named("prepare", modules):
+        prepare(world)
+    jobs = [job.Job(world, module, i) for module in modules for i in range(getattr(module, "THREADS", 1))]
     for number in itertools.count(1):
-        run_round(world, jobs, number, arguments.short)
+        run_round(world, jobs, functions_named("check_at_rest", modules), number, arguments.short)
         if time.monotonic() >= end:
             break
     world.shut_down()

@@ -26,13 +26,15 @@ spare=$(free_base) || give_up 'no free ports'
 start_server --innodb-buffer-pool-size=16M
 for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 	MYSQL_LOOPS=${MYSQL_LOOPS:-$((1 << (seed + 1) % 4))} STATISTICS=yes \
-		make_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
+		make_cluster "seed$seed" --nodes 3 --replicas 2 --mysql-defaults
 	for node in 1 2 3 4; do
 		set_key "$node" node damage_faults yes
 	done
+	set_key 5 replica namespaces 'shop, depot'
+	set_key 5 replica tables "$(printf '%s, ' {entries,items}{,_{1..5}})accounts"
 	must start all
 	wait_health healthy || give_up 'the cluster becomes healthy'
-	for node in 1 2 3 4; do
+	for node in 1 2 3 4 5; do
 		wait_for 60 log_has "$node" 'feature level [5-9]'
 	done
 	TMPDIR=$C PYTHONPATH=$ROOT/tests/e2e/clients:$ROOT/tests/e2e/sqlfuzz /usr/bin/python3 -B \

@@ -54,12 +54,19 @@ LOCK_WAIT = Transient("lock wait", (1205, ""), ("TOO_MANY_REQUESTS", ""), ("CONF
 ROLLED_BACK = Transient("rolled back", (1213, ""))
 PLANNED_TOO_OFTEN = Transient("schema kept changing", (1213, "the schema kept changing"))
 TABLE_CHANGED = Transient("table changed", (1412, ""))
+# Job.tolerate allows it only if a rename explains it. The pattern's groups are the name.
+MISSING_NAME = (r"(?:Table '\w+\.|no such table: (?:\w+\.)?)((?:entries|items)\w*)|"
+                r"(?:Unknown column '|no such column: |no column named )(?:\w+\.)?(dätä\d*) ")
+RENAMED = Kind("renamed",
+               *((code, MISSING_NAME) for code in (1146, 1054, "OPTIMIZE", "INVALID_SQL", "exit 1")))
 
 # A busy machine causes elections too, so these are allowed even while the test injects no fault.
-READ = (NODE_DOWN, NO_LEADER, TIMEOUT, PLANNED_TOO_OFTEN)
+READ = (NODE_DOWN, NO_LEADER, TIMEOUT, PLANNED_TOO_OFTEN, RENAMED)
 WRITE = (UNKNOWN, *READ, LOCK_WAIT)
 TRANSACTION = (*WRITE, ROLLED_BACK, TABLE_CHANGED)
 COMMAND = (NO_LEADER, TIMEOUT)
+# A command that sends many requests is not repeated at another node.
+STOPPING = Kind("command ended by a stop", ("exit 1", r"^drover \w+: [^\n]*this node is stopping\n"))
 
 # Errors that operations provoke.
 DUPLICATE = Kind("duplicate", (1062, "^Duplicate entry"), ("INVALID_SQL", "UNIQUE constraint failed"),
@@ -67,7 +74,7 @@ DUPLICATE = Kind("duplicate", (1062, "^Duplicate entry"), ("INVALID_SQL", "UNIQU
 NO_PARENT = Kind("no parent", (1452, "foreign key"), ("INVALID_SQL", "FOREIGN KEY constraint failed"),
                  ("exit 1", "FOREIGN KEY constraint failed"))
 REFUSED_BY_TRIGGER = Kind("refused by a trigger",
-                          *((code, "amount refused") for code in (1644, 1105, "INVALID_SQL", "exit 1")))
+                          *((code, "note refused") for code in (1644, 1105, "INVALID_SQL", "exit 1")))
 
 
 def leaves_outcome_open(error):

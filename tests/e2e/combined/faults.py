@@ -6,7 +6,7 @@ import contextlib
 import random
 
 import scrubber
-from world import REPLICA, VOTERS
+from world import FILTERED, REPLICA, VOTERS
 
 SUCCESSES = 40  # during each fault, and after it
 EXTRA_KILLS = 5
@@ -46,8 +46,8 @@ def kill_leader(world, rng):
         let_work(world)
 
 
-def kill_follower(world, rng):
-    with ended(world, follower(world, rng), "kill"):
+def kill_follower_and_filtered_replica(world, rng):
+    with ended(world, follower(world, rng), "kill"), ended(world, FILTERED, "kill"):
         let_work(world)
 
 
@@ -88,8 +88,8 @@ def damage_leader_and_another(world, rng):
 
 def inject_all(world, number):
     rng = random.Random(f"{world.seed} faults {number}")
-    kinds = [kill_leader, kill_follower, stop_voter, isolate_leader, isolate_follower_and_replica,
-             damage_leader_and_another]
+    kinds = [kill_leader, kill_follower_and_filtered_replica, stop_voter, isolate_leader,
+             isolate_follower_and_replica, damage_leader_and_another]
     for fault in rng.sample(kinds, len(kinds)):
         let_work(world)
         fault(world, rng)

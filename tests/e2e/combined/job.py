@@ -9,31 +9,36 @@ To add a feature, add a module or an operation:
 
 Each combination of the keyword arguments is a case, and must succeed `least` times in every round. An
 operation that returns False has only prepared itself, and is not counted. It gets `job.session` for its
-protocol, at a random node and in `job.database`. Each module must also succeed in both databases, at the
-leader, at a follower and, if it uses MySQL, through the proxy, unless it sets ANYWHERE.
-THREADS is its number of threads.
+protocol, at a random node and in `job.database`, which is one of those that `within` lists. Each module
+must also succeed in each of its databases, at the leader, at a follower and, if it uses MySQL, through the
+proxy, unless it sets ANYWHERE. THREADS is its number of threads, and WITHIN the default for `within`.
+
+A module may have the functions prepare(world), which runs before the first round, and
+check_at_rest(world, live), which runs with the oracles and gets all rows of the cluster.
 """
 import collections
 import contextlib
 import itertools
 import random
+import re
+import time
 
 import errors
 import sessions
 from errors import Failed, Wrong, expect
 from schema import DATABASES
-from world import PROXY, REPLICA, VOTERS
+from world import FILTERED, PROXY, REPLICA, VOTERS
 
 Case = collections.namedtuple("Case", "label function arguments allowed least")
 KEYS_PER_JOB = 10**7
 job_numbers = itertools.count(1)
 
 
-def operation(allowed, least=1, when=lambda world: True, **choices):
+def operation(allowed, least=1, when=lambda world: True, within=None, **choices):
     """`allowed` are the kinds of errors that it may get. It runs only while when(world) holds."""
     def mark(function):
         feature = function.__module__.rpartition(".")[2]
-        function.when = when
+        function.when, function.within = when, within
         function.cases = [Case((feature, function.__name__, *values), function, dict(zip(choices, values)),
                                allowed, least) for values in itertools.product(*choices.values())]
         return function
@@ -50,12 +55,16 @@ class Job:
         self.keys = itertools.count(next(job_numbers) * KEYS_PER_JOB)
         self.owned = {}  # place: value, for what the job has written and may write again
         self.connections, self.session, self.database, self.case = {}, None, None, None
-        self.steps = self.step = None
+        self.steps = self.step = self.began = None
+
+    def databases(self, case):
+        return case.function.within or getattr(self.module, "WITHIN", DATABASES)
 
     def goals(self):
         yield from ((case.label, case.least) for case in self.cases)
         if not getattr(self.module, "ANYWHERE", False):
-            yield from (((self.feature, where), 1) for where in (*DATABASES, "leader", "follower"))
+            databases = {database for case in self.cases for database in self.databases(case)}
+            yield from (((self.feature, where), 1) for where in (*databases, "leader", "follower"))
             if any(case.arguments.get("protocol") in sessions.MYSQL for case in self.cases):
                 yield (self.feature, "proxy"), 1
 
@@ -73,7 +82,8 @@ class Job:
 
     def attempt(self, case):
         arguments, world = dict(case.arguments), self.world
-        self.case, self.database = case, arguments.pop("database", None) or self.rng.choice(DATABASES)
+        self.case, self.began = case, time.monotonic()
+        self.database = arguments.pop("database", None) or self.rng.choice(self.databases(case))
         protocol, user = arguments.pop("protocol", sessions.NATIVE), arguments.pop("user", None)
         node = arguments.pop("node", None) or self.choose_node(protocol)
         self.session = self.connect(protocol, node, user)
@@ -87,12 +97,19 @@ class Job:
             if self.session.is_mysql and (errors.NODE_DOWN.matches(error) or gives_up):
                 self.disconnect(self.session)
 
-    def tolerate(self, error):
+    def tolerate(self, error, session=None):
         self.world.log(f"error {error}")
         kind = next((kind for kind in self.case.allowed if kind.matches(error)), None)
-        if not kind:
+        if not kind or (kind is errors.RENAMED and not self.met_rename(error, session or self.session)):
             raise Wrong(f"{' '.join(map(str, self.case.label))} may not fail with {error}")
         self.world.tally.count_error(self.case.label, kind, error)
+
+    def met_rename(self, error, session):
+        """A replica that is behind may pass through any names."""
+        name, registry = "".join(re.search(errors.MISSING_NAME, error.message).groups("")), self.world.names
+        is_behind = session.node in (REPLICA, FILTERED) and any(
+            registry.of(self.database, table) != used for table, used in dict(session.names).items())
+        return is_behind or registry.was_gone(self.database, name, self.began)
 
     def take_step(self, make_steps):
         """For an operation of several steps, which make_steps(job) yields, with None at each end. A step
@@ -114,12 +131,17 @@ class Job:
         avoided = self.world.cut_off if self.rng.random() < 0.97 else ()
         return self.rng.choice([node for node in VOTERS if node in self.world.pids and node not in avoided])
 
+    def new_session(self, protocol, node, user=None):
+        session = sessions.CLASSES[protocol](self.world, node, self.database, user, self.world.log)
+        session.names = self.world.names.current[self.database]
+        return session
+
     def connect(self, protocol, node, user):
         key = (protocol, node, self.database, user)
         if key in self.connections and self.world.was_down(node, self.connections[key].opened):
             self.disconnect(self.connections[key])
         if key not in self.connections:
-            self.connections[key] = sessions.CLASSES[protocol](self.world, *key[1:], self.world.log)
+            self.connections[key] = self.new_session(protocol, node, user)
         return self.connections[key]
 
     def disconnect(self, session):

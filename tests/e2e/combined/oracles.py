@@ -9,13 +9,15 @@ import time
 from datetime import datetime, timezone
 
 import errors
+import names
 import snapshots
 from errors import Failed, Wrong, expect
-from schema import DATABASES, MERGING
+from schema import DATABASES, MERGING, TABLES
 from sessions import Http, Text
 from world import PATIENCE_S, REPLICA, VOTERS, Site
 
 CLOCK_SLACK_S = 0.5  # between a write's timestamp and the times at which its client sent and finished it
+DROPPED = re.compile(r"no longer has the column x\d+ ")  # jobs drop only those that they have added
 
 
 def patiently(world, function):
@@ -62,8 +64,10 @@ def settle_queued_writes(world):
     session = Http(world, world.leader, MERGING)
     listed = patiently(world, lambda: session.run("SELECT reason, detail, table_name, base, offline "
                                                   "FROM system.conflicts")).rows
-    expect([line for line in listed if line[0] != "schema"], [], "conflicts of offline writes")
-    lost = {(MERGING, table, json.loads(offline or base)["id"]) for _, _, table, base, offline in listed}
+    expect([line for line in listed if line[0] != "schema" or (line[1] and not DROPPED.search(line[1]))],
+           [], "conflicts of offline writes")
+    lost = {(MERGING, names.original(table), json.loads(offline or base)["id"])
+            for _, _, table, base, offline in listed}
     queued, world.ledger.queued = world.ledger.queued, []
     for write in queued:
         world.ledger.finish(write, "acknowledged" if lost.isdisjoint(write.changes) else "failed")
@@ -91,7 +95,7 @@ def verify(world):
 
 
 def compare(world, live, copy, what):
-    different = [(database, table) for database in live for table in {*live[database], *copy[database]}
+    different = [(database, table) for database in copy for table in {*live[database], *copy[database]}
                  if live[database].get(table) != copy[database].get(table)]
     if different and check_live(world, 1) == live:  # otherwise a write of unknown outcome came late
         database, table = different[0]
@@ -156,15 +160,21 @@ def check_dump(world, live, node, copy):
     compare(world, live, contents, "the reloaded dump")
 
 
-def run_all(world, number, work_began, work_ended):
+def run_all(world, number, work_began, work_ended, checks):
     rng = random.Random(f"{world.seed} oracles {number}")
     world.log("the ledger")
     wait_for_rollbacks(world)
     wait_until_settled(world)
     settle_queued_writes(world)
     live = check_live(world, rng.choice(VOTERS))
+    for database in DATABASES:
+        expect(patiently(world, lambda: snapshots.names_at(Http(world, 1, database), "linearizable")),
+               {table: world.names.of(database, table) for table in TABLES}, f"the names in {database}")
     began = time.monotonic()
     check_ledger(world, patiently(world, lambda: snapshots.read_files(world)), began, math.inf, "fs get")
+    for check in checks:
+        world.log(check.__module__)
+        check(world, live)
     world.log("verify")
     verify(world)
     world.log("restore")

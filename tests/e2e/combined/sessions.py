@@ -12,6 +12,7 @@ import pymysql
 
 from client import Client
 from errors import Failed, Wrong
+from names import translate
 from world import PATIENCE_S, PROXY
 
 TEXT, PREPARED, HTTP, NATIVE = "mysql", "prepared", "http", "native"
@@ -33,17 +34,21 @@ class Session:
     is_mysql = False
     may_be_closed = False  # by the proxy, because the session has something that cannot move
     remembered = None  # for its job
+    names = None  # the current ones, if its statements have the original names of the shared tables
 
     def __init__(self, world, node, database, user=None, log=lambda line: None):
         self.world, self.node, self.database, self.user, self.log = world, node, database, user, log
         self.opened = time.monotonic()
 
     def run(self, sql, parameters=(), **options):
+        sql = translate(sql, dict(self.names)) if self.names else sql
         self.log(f"{self.protocol} n{self.node} {self.database}: {sql!r:.600} {parameters!r:.600}")
         return self.request([(sql, parameters)], **options)
 
     def atomic(self, statements):
         """Runs pairs of SQL and parameters as one request."""
+        current = dict(self.names or {})
+        statements = [(translate(sql, current), parameters) for sql, parameters in statements]
         self.log(f"{self.protocol} n{self.node} {self.database}: {statements!r:.2000}")
         return self.request(statements)
 

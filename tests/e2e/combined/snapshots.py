@@ -5,6 +5,7 @@ import re
 import shutil
 
 import hostile
+import names
 import schema
 from errors import expect
 from sessions import Text
@@ -22,6 +23,13 @@ OBJECTS = {
 FILES = (schema.VOLUME, "files")
 
 
+def names_at(session, level="stale"):
+    """The names that the node of an HTTP session has for the shared tables."""
+    found = session.run("SELECT name, sql FROM sqlite_schema WHERE type = 'table'", level=level).rows
+    return {names.original(table): names.in_definition(table, sql) for table, sql in found
+            if names.original(table) in schema.TABLES}
+
+
 def read_database(site, node, database, reader, stored_as=None):
     """Returns the snapshot for the ledger, and all rows with all their columns by table."""
     with contextlib.closing(Text(site, node, stored_as or database)) as session:
@@ -31,10 +39,15 @@ def read_database(site, node, database, reader, stored_as=None):
 def read_in(session, database, reader):
     session.run("START TRANSACTION WITH CONSISTENT SNAPSHOT")
     snapshot, whole = {}, {}
-    for table, in session.run("SHOW TABLES").rows:
-        whole[table] = session.run(f"SELECT * FROM {hostile.quote(table)} ORDER BY id").rows
+    for name, in session.run("SHOW TABLES").rows:
+        if name.startswith("_drover_migration"):
+            continue
+        table, quoted = names.original(name), hostile.quote(name)
+        whole[name] = session.run(f"SELECT * FROM {quoted} ORDER BY id").rows
         if table not in ("accounts", "places"):
-            rows = session.run(f"SELECT {schema.COLUMNS} FROM {hostile.quote(table)}").rows
+            data = names.in_definition(name, str(session.run(f"SHOW COLUMNS FROM {quoted}").rows)).data
+            columns = schema.COLUMNS.replace(names.DATA, names.data_column(data))
+            rows = session.run(f"SELECT {columns} FROM {quoted}").rows
             snapshot[database, table] = {row[0]: schema.to_row(row) for row in rows}
             expect(len(snapshot[database, table]), len(rows), f"{reader}: distinct keys in {table}")
     for table, column in schema.SUM.items():
@@ -46,7 +59,8 @@ def read_in(session, database, reader):
            [(i, reservations.count(i)) for i in schema.ACCOUNTS], f"{reader}: reservations in {database}")
     for kind, sql in OBJECTS.items():
         found = session.run(sql, [session.database]).rows
-        snapshot[database, kind] = {key: True for key in found if ADDED.match(key[1])}
+        snapshot[database, kind] = {(names.original(owner), name): True for owner, name in found
+                                    if ADDED.match(name)}
     return snapshot, whole
 
 

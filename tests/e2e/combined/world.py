@@ -15,9 +15,10 @@ from pathlib import Path
 from cluster import Cluster
 from errors import Failed, Wrong
 from ledger import Ledger
+from names import Names
 from tally import Tally
 
-VOTERS, REPLICA = (1, 2, 3), 4
+VOTERS, REPLICA, FILTERED = (1, 2, 3), 4, 5
 PROXY = 6  # stands for a node in sessions, and has the MySQL port that this node would have
 PATIENCE_S = 120 * int(os.environ.get("E2E_PATIENCE", 1))  # only a hang takes this long
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -64,14 +65,14 @@ class World(Site):
         self.seed, self.spare_port, self.crashes = arguments.seed, arguments.spare_port, arguments.crashes
         self.server_port = int(arguments.server_port)  # of a MariaDB
         self.repository = self.directory / "repository"
-        self.ledger, self.tally = Ledger(), Tally()
+        self.ledger, self.tally, self.names = Ledger(), Tally(), Names()
         self.began = time.monotonic()
         self.resting, self.ended = threading.Event(), threading.Event()
         self.failure, self.lock = None, threading.Lock()
         self.recent = collections.defaultdict(lambda: collections.deque(maxlen=12))  # by thread
         self.journal = open(self.directory / "journal", "w", buffering=1, errors="backslashreplace")
         self.leader, self.cut_off, self.has_damage = 1, set(), False
-        self.down_until = dict.fromkeys((*VOTERS, REPLICA), 0)
+        self.down_until = dict.fromkeys((*VOTERS, REPLICA, FILTERED), 0)
         self.pids = {node: self.pid_of(node) for node in self.down_until}  # of those that should run
 
     # --- threads and failures ---

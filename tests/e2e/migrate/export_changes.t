@@ -147,6 +147,18 @@ must_write "ALTER NAMESPACE other WITH (FEED_ROWS = 'CHANGED')"
 must_on_cluster 'DELETE FROM other.t'
 refuses 'an entry without whole rows' FEED_ROWS
 copy_again
+must_on_cluster 'INSERT INTO t(id) VALUES(3); CREATE TRIGGER marks BEFORE INSERT ON t FOR EACH ROW SET NEW.u = 1' other
+must backup "$WORK/other.db" -d other
+must_on_cluster 'DELETE FROM other.t'
+must restore "$WORK/other.db" --into other --table t
+expect_failure "the restore drops and creates the table's triggers in SQLite's dialect" \
+	run_is 0 'an export follows restore --into' d export "$URL/other"
+copy_again
+must_on_cluster 'CREATE TABLE child(id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t(id), n INT);
+	ALTER TABLE child MODIFY n BIGINT, RENAME TO renamed' other
+check=(run_is)
+[ "$SERVER" != mariadb ] || check=(expect_failure 'MariaDB loses them if one statement copies and renames a table' run_is)
+"${check[@]}" 0 'a retyped and renamed table keeps its foreign keys' d export "$URL/other" --verify
 must_write "CREATE TABLE notes(body TEXT) WITH (TYPE = 'USER')" -d other
 refuses 'a per-user table' per-user
 must_on_cluster 'DROP DATABASE other; CREATE DATABASE other'

@@ -29,6 +29,19 @@ check=(is)
 sql 'SELECT count(*) FROM rate WHERE r = 1.551149'
 "${check[@]}" "$value" 1 "a DECIMAL literal finds its row in SQLite's dialect"
 
+is "$(mysql "USE main; CREATE TABLE wide (amount DECIMAL(30,2)); CREATE TABLE large (amount DECIMAL(30,2));
+	CREATE TRIGGER watch BEFORE INSERT ON wide FOR EACH ROW
+		INSERT INTO large SELECT 1 FROM DUAL WHERE NEW.amount = -666.66;
+	INSERT INTO wide VALUES (-666.66); SELECT COUNT(*) FROM large")" 1 'a trigger compares a wide DECIMAL'
+must_write 'INSERT INTO wide VALUES (-666.66)'
+expect_failure 'it compares the stored form of its literal with a value that is not yet converted' \
+	is "$(mysql 'SELECT COUNT(*) FROM main.large')" 2 "a trigger compares a wide DECIMAL from SQLite's dialect"
+
+must_write 'CREATE TABLE loose (a INT)'
+is "$(mysql 'USE main; CREATE INDEX i ON loose (a); RENAME TABLE loose TO moved')" '' 'an indexed SQLite table is renamed'
+expect_failure "its name in SQLite still begins with the table's old name" \
+	is "$(mysql 'DROP INDEX i ON main.moved')" '' "a MySQL client's index keeps its name"
+
 answer=$(http ann "SELECT sql FROM sqlite_schema WHERE name = 'marked'")
 like "$answer" '"status"' 'a user without SHOW VIEW gets an answer about a view'
 expect_failure 'sqlite_schema has no privileges for single rows' \

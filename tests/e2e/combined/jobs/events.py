@@ -5,9 +5,10 @@ import errors
 from draft import Draft
 from errors import Failed, expect
 from job import operation
-from schema import TABLES
+from schema import TABLES, UNEXPORTED
 from sessions import HTTP, TEXT
 
+WITHIN = UNEXPORTED
 PAUSE_S = 0.5
 
 

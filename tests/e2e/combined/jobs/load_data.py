@@ -4,7 +4,7 @@ import re
 import errors
 from draft import Draft, Statement
 from job import operation
-from schema import ACCOUNTS, DATA, REFUSED_AMOUNT, TABLES
+from schema import ACCOUNTS, DATA, REFUSED_NOTE, TABLES
 from sessions import TEXT
 
 PAUSE_S = 2
@@ -62,7 +62,7 @@ def in_transaction(job):
 def fails_alone(job):
     """The error says how many rows have stayed."""
     table, rows = job.rng.choice(TABLES), new_rows(job, BATCH_ROWS + job.rng.randint(2, 20))
-    rows[-1] = rows[-1]._replace(amount=REFUSED_AMOUNT)
+    rows[-1] = rows[-1]._replace(note=REFUSED_NOTE)
     writes = [job.world.ledger.send({(job.database, table, row.id): row}, f"{job.name} fails_alone")
               for row in rows]
     statement = load_statement(job, table, rows)
@@ -84,7 +84,7 @@ def fails_alone(job):
 def fails_in_transaction(job, table):
     """The transaction then commits its other statement, and no row of the file."""
     draft, rows = Draft(job), new_rows(job, BATCH_ROWS + job.rng.randint(2, 20))
-    rows[-1] = rows[-1]._replace(amount=REFUSED_AMOUNT)
+    rows[-1] = rows[-1]._replace(note=REFUSED_NOTE)
     with job.transaction(draft):
         job.execute(draft.insert(table, draft.new_row(account=rows[0].account)))
         job.must_fail(errors.REFUSED_BY_TRIGGER, lambda: job.execute(load_statement(job, table, rows)))

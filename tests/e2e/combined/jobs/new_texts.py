@@ -20,7 +20,7 @@ def new_update(job, draft, table):
         return draft.insert(table)
     row, alias, amount = job.rng.choice(rows), new_alias(job), draft.amount()
     draft.put(table, row.id, row._replace(amount=amount, note=f"{job.fresh()}{hostile.text(job.rng)}"))
-    extra = job.rng.choices(["account > 0", "code IS NOT NULL", "amount < 1000", f"{alias}.id <> account",
+    extra = job.rng.choices(["account > 0", "code IS NOT NULL", "account < 1000", f"{alias}.id <> account",
                              f"EXISTS (SELECT 1 FROM accounts WHERE accounts.id = {alias}.account)"], k=2)
     return Statement(f"UPDATE {table} AS {alias} SET amount = %s, note = %s WHERE {alias}.id = %s AND " +
                      " AND ".join(extra[:job.rng.randint(1, 2)]),

@@ -1,9 +1,11 @@
 """Writes at the replica, which forwards them or, while it is cut off, queues them."""
 import errors
+import snapshots
 from draft import Draft
 from job import operation
+from reshape import ensure_reshaped
 from schema import COLUMNS, MERGING, TABLES, to_row
-from sessions import THREE, Http
+from sessions import HTTP, THREE, Http
 from world import REPLICA
 
 ANYWHERE = True
@@ -20,11 +22,12 @@ def is_connected(world):
 
 
 class ReplicaDraft(Draft):
-    """Uses only rows that the replica has received. It may be cut off before it has its own last writes."""
+    """Uses only names and rows that the replica has received. It may lack its own last writes."""
 
     def __init__(self, job):
         super().__init__(job)
         session = Http(job.world, REPLICA, MERGING, log=job.world.log)
+        job.session.names = session.names = snapshots.names_at(session)
         self.received = set()
         for table in TABLES:
             if keys := ", ".join(str(row.id) for row in super().rows(table)):
@@ -39,6 +42,16 @@ class ReplicaDraft(Draft):
 def queue(job, table):
     draft = ReplicaDraft(job)
     return job.write(draft, draft.any(table)).queued
+
+
+@operation(errors.WRITE, when=is_cut_off, table=TABLES, **{**AT_REPLICA, "protocol": [HTTP]})
+def queue_before_rename(job, table):
+    """Counts only if the cluster's table has changed before the write can be merged."""
+    draft = ReplicaDraft(job)
+    if not job.write(draft, draft.any(table), draft.insert(table)).queued:
+        return False
+    ensure_reshaped(job, table, job.session.names[table])
+    return is_cut_off(job.world)
 
 
 @operation(errors.TRANSACTION, when=is_cut_off, **AT_REPLICA)

@@ -2,11 +2,12 @@
 import errors
 from draft import Draft
 from job import operation
-from schema import CHILD, ENTRIES, ITEMS, STRICT, TABLES
+from schema import CHILD, ENTRIES, ITEMS, STRICT, TABLES, UNEXPORTED
 from sessions import HTTP, NATIVE, TEXT
 from world import VOTERS
 
 ANYWHERE = True
+WITHIN = UNEXPORTED
 PAUSE_S = 2
 
 

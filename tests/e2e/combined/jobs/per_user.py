@@ -4,9 +4,10 @@ import time
 import errors
 from draft import Draft
 from job import operation
-from schema import COLUMNS, ENTRIES, USERS, to_row
+from schema import COLUMNS, ENTRIES, UNEXPORTED, USERS, to_row
 from sessions import HTTP, NATIVE, TEXT
 
+WITHIN = UNEXPORTED
 PAUSE_S = 0.15
 
 

@@ -1,13 +1,15 @@
 """Procedures with dynamic SQL, cursors and handlers. Their variables have the names of columns."""
 import errors
 import hostile
+import names
 import objects
 from draft import Draft, Statement
 from errors import expect
 from job import operation
-from schema import COLUMNS, TABLES
+from schema import COLUMNS, TABLES, UNEXPORTED
 from sessions import MYSQL, TEXT
 
+WITHIN = UNEXPORTED
 PAUSE_S = 0.15
 ROUTINES = {
     "remove": """PROCEDURE {name}(tab VARCHAR(20), id BIGINT) BEGIN
@@ -35,17 +37,19 @@ ROUTINES = {
         SELECT amount INTO result FROM entries WHERE id = wanted;
         RETURN result; END""",
 }
+texts = {}  # by routine
 
 
 def routine(job, purpose):
-    """Returns its quoted name. Now and then it is replaced."""
-    kind = ROUTINES[purpose].split()[0]
+    """Returns its quoted name. It is replaced now and then, and after a rename of what it uses."""
+    kind, text = ROUTINES[purpose].split()[0], names.translate(ROUTINES[purpose], dict(job.session.names))
     for name in objects.owned(job, "routines", kind):
         if name.split()[1] == purpose:
-            if job.rng.random() < 0.9:
+            if job.rng.random() < 0.9 and texts[name] == text:
                 return hostile.quote(name)
             objects.drop(job, "routines", kind, name, f"DROP {kind} {hostile.quote(name)}")
     name = hostile.name(job.rng, f"x{job.fresh()} {purpose}")
+    texts[name] = text
     objects.add(job, "routines", kind, name, "CREATE " + ROUTINES[purpose].format(name=hostile.quote(name)))
     return hostile.quote(name)
 
@@ -69,7 +73,7 @@ def call(job, draft, sql, parameters):
 def dynamic_delete(job, table):
     name, row, draft = routine(job, "remove"), some_row(job, table), Draft(job)
     draft.put(table, row.id, None)
-    call(job, draft, f"CALL {name}(%s, %s)", [table, row.id])
+    call(job, draft, f"CALL {name}(%s, %s)", [job.world.names.of(job.database, table).table, row.id])
 
 
 @operation(errors.TRANSACTION, protocol=MYSQL, table=TABLES)
@@ -77,7 +81,8 @@ def dynamic_update(job, table):
     name, row, draft = routine(job, "annotate"), some_row(job, table), Draft(job)
     note = f"{job.fresh()}{hostile.text(job.rng)}"
     draft.put(table, row.id, row._replace(note=note, amount=-row.amount))
-    call(job, draft, f"CALL {name}(%s, %s, %s, 7)", [table, row.id, note])
+    call(job, draft, f"CALL {name}(%s, %s, %s, 7)",
+         [job.world.names.of(job.database, table).table, row.id, note])
 
 
 @operation(errors.TRANSACTION, protocol=MYSQL)

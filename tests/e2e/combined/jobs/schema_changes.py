@@ -1,10 +1,13 @@
-"""Online schema changes of the tables that the other jobs write. None changes a value that they know."""
+"""Online schema changes of the tables that the other jobs write. None changes a value that they know.
+
+The renames are in reshape.py.
+"""
 import errors
 import objects
 from draft import Draft
 from hostile import IN_NAMES, quote
 from job import operation
-from schema import CHILD, ENTRIES, ITEMS, TABLES
+from schema import CHILD, ENTRIES, EXPORTED, ITEMS, ONLINE_ROWS, TABLES, UNEXPORTED
 from sessions import HTTP, NATIVE, TEXT, THREE
 from world import VOTERS
 
@@ -22,24 +25,29 @@ def online(job, change):
     return used_drafts(job) > before
 
 
-@operation(errors.WRITE, protocol=THREE)
+@operation(errors.TRANSACTION, protocol=THREE, within=UNEXPORTED)
 def index_of_sqlite_table(job):
-    return replace_index(job, ITEMS, ["amount", "note, account", "amount DESC, account"] +
+    """A MySQL client uses the child table: a rename would change its index's name (known_faults.t)."""
+    table, draft = CHILD[ITEMS] if job.session.is_mysql else ITEMS, Draft(job)
+    if table != ITEMS and not draft.rows(table):
+        parent = draft.new_row()
+        children = [draft.new_row(code=parent.code) for _ in range(ONLINE_ROWS + 1)]
+        job.write(draft, draft.insert(ITEMS, parent), draft.insert(table, *children))
+    return replace_index(job, table, ["amount", "note, account", "amount DESC, account"] +
                          ["(account * 2)"] * (not job.session.is_mysql))
 
 
 @operation(errors.WRITE, protocol=[TEXT])
 def index_of_mysql_table(job):
-    return replace_index(job, ENTRIES, ["amount", "note(9), account", "amount DESC, note", "(account * 2)"])
+    return replace_index(job, ENTRIES, ["amount", "note(9), account", "amount DESC, note"] +
+                         ["(account * 2)"] * (job.database != EXPORTED))
 
 
 def replace_index(job, table, choices):
-    """An index that a MySQL client has made has another name in SQLite's dialect."""
     for name in objects.owned(job, "indexes", table):
-        if job.session.is_mysql or not name.endswith("my"):
-            objects.drop(job, "indexes", table, name,
-                         f"DROP INDEX {quote(name)}" + f" ON {table}" * job.session.is_mysql)
-    name, parts = objects.new_name(job) + "my" * job.session.is_mysql, job.rng.choice(choices)
+        objects.drop(job, "indexes", table, name,
+                     f"DROP INDEX {quote(name)}" + f" ON {table}" * job.session.is_mysql)
+    name, parts = objects.new_name(job), job.rng.choice(choices)
     return online(job, lambda: objects.add(job, "indexes", table, name,
                                            f"CREATE INDEX {quote(name)} ON {table}({parts})"))
 
@@ -59,17 +67,17 @@ def column_of_mysql_table(job):
         "DATETIME(3) DEFAULT CURRENT_TIMESTAMP(3)", "DECIMAL(30,5) DEFAULT -1.5 AFTER amount"]))
 
 
-@operation(errors.WRITE, protocol=(HTTP, NATIVE))
+@operation(errors.WRITE, protocol=(HTTP, NATIVE), within=UNEXPORTED)
 def column_of_sqlite_table(job):
     return online(job, lambda: replace_column(job, ITEMS, ["INT DEFAULT 7", "TEXT DEFAULT 'é'", "REAL"]))
 
 
 @operation(errors.WRITE, protocol=[TEXT], table=(ENTRIES, "accounts"))
 def retype(job, table):
-    """Values keep their stored form, because queued offline writes are not converted."""
     column = "note" if table == ENTRIES else "name"
     length = job.rng.randint(200, 250)
-    collation = job.rng.choice(["bin", "general_ci", "0900_ai_ci", "czech_ci"])
+    collations = ["bin", "general_ci", "czech_ci"] + ["0900_ai_ci"] * (job.database != EXPORTED)
+    collation = job.rng.choice(collations)
     return online(job, lambda: job.session.run(
         f"ALTER TABLE {table} MODIFY {column} VARCHAR({length}) COLLATE utf8mb4_{collation}"))
 

@@ -5,8 +5,10 @@ import struct
 import errors
 from errors import expect
 from job import operation
+from schema import UNEXPORTED
 from sessions import MYSQL, THREE
 
+WITHIN = UNEXPORTED
 PAUSE_S = 0.3
 WORDS = ("hill", "lake", "waterfall", "wood")
 

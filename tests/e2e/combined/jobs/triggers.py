@@ -4,7 +4,7 @@ import hostile
 import objects
 from draft import Draft, insert_statement
 from job import operation
-from schema import ENTRIES, REFUSED_AMOUNT, TABLES
+from schema import ENTRIES, REFUSED_NOTE, TABLES, UNEXPORTED
 from sessions import ALL, HTTP, NATIVE, TEXT
 
 PAUSE_S = 0.3
@@ -13,11 +13,11 @@ PAUSE_S = 0.3
 @operation(errors.WRITE, protocol=ALL, table=TABLES)
 def refuse(job, table):
     draft = Draft(job)
-    statement = insert_statement(table, [draft.new_row(), draft.new_row(amount=REFUSED_AMOUNT)])
+    statement = insert_statement(table, [draft.new_row(), draft.new_row(note=REFUSED_NOTE)])
     job.must_fail(errors.REFUSED_BY_TRIGGER, lambda: job.execute(statement))
 
 
-@operation(errors.WRITE, protocol=(TEXT, HTTP, NATIVE))
+@operation(errors.WRITE, protocol=(TEXT, HTTP, NATIVE), within=UNEXPORTED)
 def replace_trigger(job):
     table = ENTRIES if job.session.is_mysql else TABLES[1]
     for name in objects.owned(job, "triggers", table):

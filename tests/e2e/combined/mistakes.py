@@ -1,0 +1,72 @@
+"""A mistake in a shared table, for an undo or a restore to repair."""
+import json
+import re
+
+from draft import Draft, Statement
+from errors import RENAMED, Failed, Kind, expect
+from schema import COLUMNS, DATA, to_row
+
+# The second is a restore that meets the DROP of a trigger or column that another job had added.
+ALTERED = Kind("altered during a repair", ("exit 8", "was altered at .* while the undo was running"),
+               ("exit 1", r"(no such trigger:|no such column:|no column named) (\w+\.)?x\d+ "))
+
+
+def insert_rows(job, table, cancel_out):
+    """Returns three new rows. If the amounts of the last two cancel out, the sum of their account is the
+    same without them, so that they can be put back without triggers."""
+    draft = Draft(job)
+    rows = [draft.new_row() for _ in range(3)]
+    if cancel_out:
+        rows[2] = rows[2]._replace(account=rows[1].account, amount=-rows[1].amount)
+    job.write(draft, draft.insert(table, *rows))
+    return rows
+
+
+def make(job, table, rows):
+    """Changes the first row and deletes the others, in one transaction. Returns the note that it wrote."""
+    draft, note = Draft(job), f"oops{job.fresh()}"
+    draft.put(table, rows[0].id, rows[0]._replace(note=note, data=b"oops"))
+    update = Statement(f"UPDATE {table} SET note = %s, {DATA} = %s WHERE id = %s",
+                       [note, b"oops", rows[0].id], 1)
+    job.write(draft, update, *(draft.delete(table, row) for row in rows[1:]))
+    return note
+
+
+def find(job, *terms):
+    """Returns the newest change that matches. None: its node may lag, or be cut off."""
+    found = job.world.command("search", "wal", *terms, "limit:1", "-o", "json", allowed=(0, 3))
+    return next(iter(json.loads(found.stdout)["matches"]), None)
+
+
+def run(job, *command):
+    """Of a failure's output, only the last message is the error. The rest quotes hostile names and values."""
+    job.world.log(" ".join(map(str, command)))
+    try:
+        job.world.command(*command, "--yes")
+    except Failed as error:
+        job.world.log(f"output {error.message!r}")
+        messages = re.findall(r"^drover \w+: .*\n", error.message, re.M) or [error.message]
+        raise Failed(error.code, messages[-1]) from None
+
+
+def repair(job, table, rows, *command):
+    """Runs the command, which must bring back the rows, and then deletes them."""
+    def missing():
+        try:
+            run(job, *command)
+        except Failed as error:
+            if not (ALTERED.matches(error) or RENAMED.matches(error)):
+                raise
+            job.tolerate(error)
+            return [f"{command[0]} between two schema changes"]
+        return []
+
+    job.commit({(job.database, table, row.id): row for row in rows},
+               lambda: job.world.wait_for_work(missing), is_open=lambda error: True)
+    where = f"FROM {table} WHERE id BETWEEN {rows[0].id} AND {rows[-1].id}"
+    found = job.session.run(f"SELECT {COLUMNS} {where} ORDER BY id").rows
+    expect(list(map(to_row, found)), rows, f"the rows after {command[0]}")
+    draft = Draft(job)
+    for row in rows:
+        draft.put(table, row.id, None)
+    job.write(draft, Statement(f"DELETE {where}", [], len(rows)))
