@@ -12,7 +12,8 @@ from errors import Failed
 from names import DATA
 from schema import EXPORTED, is_in_sqlite
 
-# The last is stored as a string, and the others as numbers.
+# The last is stored as a string, and the others as numbers. No trigger compares an amount, because that
+# goes wrong for a string that was written in SQLite's dialect (known_faults.t).
 AMOUNTS = ("DECIMAL(12,2)", "DECIMAL(14,3)", "DECIMAL(15,4)", "DECIMAL(30,2)")
 BLOBS = ("BLOB", "MEDIUMBLOB", "LONGBLOB")
 

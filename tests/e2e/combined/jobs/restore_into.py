@@ -36,7 +36,8 @@ def keep_only(path, table, rows):
 def shared_table(job, table):
     """Without --run-triggers, it drops and creates them in SQLite's dialect, which would stop the export."""
     runs_triggers = job.database == EXPORTED or job.rng.random() < 0.5
-    rows, path = mistakes.insert_rows(job, table, not runs_triggers), job.world.directory / "shared.db"
+    rows = mistakes.insert_rows(job, table, cancel_out=not runs_triggers)
+    path = job.world.directory / f"{job.name}.db"
     job.world.command("backup", path, "-d", job.database, "--yes")
     name = keep_only(path, table, rows)
     mistakes.make(job, table, rows)

@@ -25,6 +25,6 @@ def replace_trigger(job):
     name, event = objects.new_name(job, hostile.IN_TRIGGER_NAMES), job.rng.choice(["INSERT", "UPDATE"])
     objects.add(job, "triggers", table, name,
                 f"CREATE TRIGGER {hostile.quote(name)} AFTER {event} ON {table} FOR EACH ROW BEGIN "
-                "UPDATE accounts SET name = NEW.note WHERE id = NEW.account AND NEW.amount > 1000; END")
+                "UPDATE accounts SET name = NEW.note WHERE id = NEW.account AND NEW.account > 1000; END")
     draft = Draft(job)
     job.write(draft, draft.any(table))
