@@ -6,8 +6,9 @@ from draft import Draft, Statement
 from errors import RENAMED, Failed, Kind, expect
 from schema import COLUMNS, DATA, to_row
 
-# The second is a restore that meets the DROP of a trigger or column that another job had added.
+# A schema change while the command runs. For a restore, it drops a trigger or column that a job had added.
 ALTERED = Kind("altered during a repair", ("exit 8", "was altered at .* while the undo was running"),
+               ("exit 8", r"table \w+ was dropped or renamed since"),
                ("exit 1", r"(no such trigger:|no such column:|no column named) (\w+\.)?x\d+ "))
 
 
