@@ -10,7 +10,7 @@ import names
 import sessions
 from errors import Failed
 from names import DATA
-from schema import EXPORTED, is_in_sqlite
+from schema import is_in_sqlite
 
 # The last is stored as a string, and the others as numbers. No trigger compares an amount, because that
 # goes wrong for a string that was written in SQLite's dialect (known_faults.t).
@@ -78,8 +78,7 @@ def reshape(job, table, name=None):
         alter = (f"ALTER TABLE {table} CHANGE {DATA} {column} {rng.choice(BLOBS)}, "
                  f"MODIFY amount {rng.choice(AMOUNTS)} NOT NULL, "
                  f"DROP KEY reshaped, ADD KEY reshaped(amount, {column}({rng.randint(1, 9)}))")
-        # MariaDB would lose the foreign keys in a single statement (export_changes.t).
-        if job.database != EXPORTED and rng.random() < 0.5:
+        if rng.random() < 0.5:
             return rename(job, table, new, sessions.TEXT, [f"{alter}, RENAME TO `{new.table}`"])
         rename(job, table, new._replace(table=old.table), sessions.TEXT, [alter])
         return rename(job, table, new, sessions.TEXT, [f"RENAME TABLE {table} TO `{new.table}`"])

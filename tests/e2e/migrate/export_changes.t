@@ -156,9 +156,7 @@ expect_failure "the restore drops and creates the table's triggers in SQLite's d
 copy_again
 must_on_cluster 'CREATE TABLE child(id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t(id), n INT);
 	ALTER TABLE child MODIFY n BIGINT, RENAME TO renamed' other
-check=(run_is)
-[ "$SERVER" != mariadb ] || check=(expect_failure 'MariaDB loses them if one statement copies and renames a table' run_is)
-"${check[@]}" 0 'a retyped and renamed table keeps its foreign keys' d export "$URL/other" --verify
+run_is 0 'a retyped and renamed table keeps its foreign keys' d export "$URL/other" --verify
 must_write "CREATE TABLE notes(body TEXT) WITH (TYPE = 'USER')" -d other
 refuses 'a per-user table' per-user
 must_on_cluster 'DROP DATABASE other; CREATE DATABASE other'
