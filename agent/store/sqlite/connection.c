@@ -285,8 +285,17 @@ static int explain(struct connection *c, int code, struct err *e)
 
 int connection_error(struct connection *c, struct err *e)
 {
-	return explain(c, errors_code(sqlite3_extended_errcode(c->db), sqlite3_system_errno(c->db)),
-		       e);
+	int extended = sqlite3_extended_errcode(c->db);
+
+	if (extended == SQLITE_ABORT_ROLLBACK && c->rollback_cause.code) {
+		if (e)
+			*e = c->rollback_cause;
+		return c->rollback_cause.code;
+	}
+	int code = explain(c, errors_code(extended, sqlite3_system_errno(c->db)), e);
+	if (e && code != ERR_SQL && sqlite3_get_autocommit(c->db))
+		c->rollback_cause = *e;
+	return code;
 }
 
 int connection_check_time(struct connection *c, struct err *e)

@@ -51,6 +51,7 @@ struct connection {
 	struct classify *collect; /* the statement being prepared, or NULL */
 	int refusal_code;	  /* why the authorizer refused; 0: it did not */
 	char refusal[256];
+	struct err rollback_cause; /* why SQLite has rolled back during this statement; or code 0 */
 	uint32_t statement_ms_max, low_priority_ms;
 	uint64_t deadline_us; /* of the statement that runs; 0: the first check sets it */
 	bool timed_out;
@@ -80,7 +81,8 @@ sqlite3_file *connection_file(struct connection *c);
 /* Whether another file has taken its file's place. It then sees no more changes. */
 bool connection_is_replaced(struct connection *c);
 
-/* Turns the last failed call into an error with SQLite's own text. */
+/* Turns the last failed call into an error with SQLite's own text. If a statement was aborted
+ * because one that ran inside it has ended the transaction, this is that one's error. */
 int connection_error(struct connection *c, struct err *e);
 
 /* Runs the store's own SQL. */
@@ -111,7 +113,7 @@ static inline void connection_start_clock(struct connection *c)
 {
 	c->deadline_us = 0;
 	c->timed_out = false;
-	c->refusal_code = 0;
+	c->refusal_code = c->rollback_cause.code = 0;
 }
 
 /* Whether the client's statement is late or was cancelled. */

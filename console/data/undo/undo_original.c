@@ -109,8 +109,9 @@ static int add_table(struct undo *u, const struct change_line *l, struct slice n
 	struct undo_table *t = *ret_table;
 	if (!t->exists)
 		return err_set(e, ERR_REFUSED,
-			       "table %s was dropped or renamed since; 'drover restore --before' "
-			       "gives its earlier rows from a backup",
+			       "table %s was dropped or renamed since; run the undo again if that "
+			       "has just happened, or else take its earlier rows from a backup "
+			       "with 'drover restore --before'",
 			       t->name);
 	if (t->is_shadow)
 		return err_set(e, ERR_REFUSED,
