@@ -88,7 +88,7 @@ static const struct term *by_united(struct select *s, uint32_t i)
 		.term;
 }
 
-/* A fixed offset keeps the order of a TIMESTAMP's index. */
+/* In a time zone with a fixed offset, a TIMESTAMP sorts as its stored value and index do. */
 static bool sorts_as_stored(const struct select *s, uint32_t i)
 {
 	const struct scope_item *item = &s->items[i];
@@ -118,7 +118,8 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	if (!order && item->x && (typed_is_long(t) || typed_is_json(m, t)) &&
 	    !assigned_within(item->x))
 		return resolve_sorted(m, item->x).term;
-	/* The item has its collation already. If both are the same, SQLite sorts only once. */
+	/* The item has its collation already, and without a second COLLATE, SQLite uses one sort
+	 * for both DISTINCT and ORDER BY. */
 	if (order && s->values && s->x->flags & AST_F_DISTINCT && !s->wish.compared &&
 	    !(t.column && t.column->sorts_lower))
 		return term_number(m, i + 1);

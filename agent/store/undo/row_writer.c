@@ -151,7 +151,8 @@ static int write_row(struct row_writer *w, enum undo_verb verb, struct err *e)
 		w->params[i] = w->after[i].value;
 	for (uint32_t i = 0; i < w->key_n; i++)
 		w->params[w->width + i] = w->before[w->key[i]].value;
-	zones_begin(slice_str(" "), ZONES_WRITE); /* the rules' registers last for one statement */
+	/* Resets the state that SQL functions keep for one statement, as the table's rules need. */
+	zones_begin(slice_str(" "), ZONES_WRITE);
 	if (!code)
 		code = merge_statement_run(w->c, w->write[verb], w->params, NULL, e);
 	return code || (code = capture_settle(k, e)) ? code : capture_check(k, e);
@@ -185,9 +186,9 @@ static int note_result(struct row_write *r, struct err *e)
 	return buf_ok(&r->after) ? 0 : no_memory(e);
 }
 
-/* Does nothing and returns 0 if the row's ON UPDATE timestamps have the wanted values. Otherwise it
- * returns 1, after writing those values. With `reverts`, it instead gives those that have them
- * their values in r->after. */
+/* Returns 0 if all ON UPDATE timestamps of the row are right. Otherwise it updates the row and
+ * returns 1: it corrects the wrong timestamps, or with `reverts`, sets the right ones back to their
+ * values in r->after. */
 static int write_timestamps(struct row_write *r, bool reverts, struct err *e)
 {
 	struct row_writer *w = r->writer;
@@ -211,9 +212,9 @@ static int write_timestamps(struct row_write *r, bool reverts, struct err *e)
 	return !differs ? 0 : write_row(w, UNDO_UPDATE, e) ? e->code : 1;
 }
 
-/* The table's rules set each ON UPDATE timestamp that an update does not change. A second update
- * corrects those, but then the rules set the others. So a third lets all be wrong, and a fourth,
- * which changes all, corrects them. */
+/* The table's rules set every ON UPDATE timestamp that an update does not change to the current
+ * time. So if the undo has changed timestamp A but not B, correcting B spoils A. Reverting B then
+ * leaves both wrong, and a last update can correct both at once. */
 static int reset_timestamps(struct row_write *r, struct err *e)
 {
 	int rc = write_timestamps(r, false, e);

@@ -45,7 +45,7 @@ static void put_text(struct buf *b, struct slice text)
 	buf_put_text(b, "|");
 }
 
-static void describe_table(const struct catalog_table *t, struct buf *b)
+static void put_table(const struct catalog_table *t, struct buf *b)
 {
 	buf_printf(b, "\ntable %d%d%d%d%d %s ", t->ours, t->numbers, t->keyed, t->table.legacy,
 		   t->table.is_view, t->lacks ? t->lacks : "");
@@ -66,7 +66,7 @@ static void describe(const struct catalog *c, struct buf *b)
 	buf_printf(b, "%u %d%d%d%d", c->collation, c->has_collation, c->reads_user,
 		   c->reads_variables, c->tells_cascades);
 	for (uint32_t i = 0; i < c->tables_n; i++)
-		describe_table(&c->tables[i], b);
+		put_table(&c->tables[i], b);
 	for (uint32_t i = 0; i < c->triggers_n; i++) {
 		buf_put_text(b, "\ntrigger ");
 		put_text(b, c->triggers[i].table);
