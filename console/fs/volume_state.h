@@ -75,8 +75,9 @@ struct volume {
 	bool replaced;	       /* the namespace now holds another file system */
 	struct volume_shared_call joining;
 	uint64_t ino, ino_end;	   /* unused inode numbers */
-	uint64_t ahead, ahead_end; /* those after them */
-	uint64_t numbering_for;	   /* the session that is asking for more */
+	uint64_t ahead, ahead_end; /* the next range of them, reserved in advance */
+	/* the session for which more inode numbers are being requested */
+	uint64_t numbering_for;
 	struct volume_shared_call numbering;
 };
 

@@ -42,8 +42,8 @@ struct proxy_client {
 
 void proxy_client_init(struct proxy_client *c, int take_fd, uint64_t now_ms);
 void proxy_client_done(struct proxy_client *c);
-/* Adds the offer of TLS, if any, to the greeting that is about to be sent. `needed`: as for
- * offer_take(). */
+/* Adds the offer of TLS, if any, to the greeting that is about to be sent. `needed`: the cluster
+ * has an account that needs TLS (offer.h). */
 void proxy_client_greet(struct proxy_client *c, struct offer *offer, bool needed,
 			struct buf *greeting);
 /* Sends a node's packets, and may change them. During a login they must be whole. */

@@ -46,12 +46,13 @@ struct proxy_nodes {
 void nodes_update(struct proxy_nodes *all);
 struct proxy_node *nodes_find(struct proxy_nodes *all, uint32_t id); /* NULL: not a member */
 
-/* The best node for a session whose database is in `group`, or 0. NULL: none can be used now. */
+/* Returns the best node for a session whose database is in `group`; 0 means no particular group.
+ * NULL: none can be used now. */
 struct proxy_node *nodes_choose(struct proxy_nodes *all, unsigned group, bool legacy_will_do);
 /* The same, but NULL unless that node is ready, and better than the node `id`. */
 struct proxy_node *nodes_choose_better(struct proxy_nodes *all, unsigned group, uint32_t id);
-/* Has this node been unable to serve for so long that its sessions should be given up there? A
- * session that is not waiting for it can afford more patience. */
+/* Whether this node has been unable to serve for so long that a session should leave it. `waiting`:
+ * the session is waiting for this node; otherwise the node is given more time. */
 bool nodes_has_failed(struct proxy_nodes *all, uint32_t id, bool waiting);
 /* Is there no point in waiting for a node? */
 bool nodes_are_hopeless(const struct proxy_nodes *all);

@@ -24,7 +24,7 @@ int offer_open(struct offer **ret_offer, const char *cluster_id, const struct co
 	       struct err *e);
 void offer_refresh(struct offer *o);
 /* Returns a reference to the certificate for a new client; NULL: it is offered no TLS. `needed`:
- * RELAY_OFFER_TLS. */
+ * the node has reported an account that needs TLS (RELAY_OFFER_TLS). */
 struct tls_server *offer_take(struct offer *o, enum offer_peer peer, bool needed);
 /* When the certificate from the settings expires; 0: there is none. */
 uint64_t offer_until_s(struct offer *o);

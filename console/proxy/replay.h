@@ -1,9 +1,10 @@
 /* What the proxy keeps of a session's open transaction, in order to run it again if its node or the
  * leader fails. The node's part is in agent/mysql/session/replayable.h.
  *
- * The checkpoint is the session's state after the last command that left nothing to lose. From then
- * on the log has each command's packets, the values that were generated for it, and a digest of its
- * response. A replay rewinds the session to the checkpoint, and sends the commands one at a time.
+ * The session's state is a set of opaque items (state.h). The checkpoint is that state after the
+ * last command that left nothing to lose. From then on the log has each command's packets, the
+ * values that were generated for it, and a digest of its response. A replay rewinds the session to
+ * the checkpoint, and sends the commands one at a time.
  *
  * Invariants:
  *   - While the log has commands, the session's items are the checkpoint, and `changes` leads from

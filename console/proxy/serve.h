@@ -16,7 +16,7 @@ struct serve;
 /* The pointers must stay valid until the process ends. */
 struct serve_options {
 	const struct cluster_conf *conf;
-	bool replays; /* lost transactions (replay.h) */
+	bool replays; /* run transactions again that are lost with their node (replay.h) */
 	struct proxy_watch *watch;
 	struct proxy_counters *counters;
 	struct proxy_transfer *transfer;

@@ -1,13 +1,14 @@
 /* A client's session in the proxy: relays one command at a time, and moves between nodes.
  *
- * INVARIANT: the items and the journal together describe the session. The items are its state at
- * the node's last RELAY_DONE, and the journal has every packet that the client has sent since. So
- * another node can continue: it gets the items, and then the journal. What becomes of a repeated
- * command is that node's decision (agent/mysql/session/failover.h).
+ * INVARIANT: the items and the journal together describe the session. The items are its state, as
+ * opaque values from the node, at the end of the last response (RELAY_DONE), and the journal has
+ * every packet that the client has sent since. So another node can continue: it gets the items, and
+ * then the journal. What becomes of a repeated command is that node's decision
+ * (agent/mysql/session/failover.h).
  *
  * A response is held back until it is complete or has SESSION_HOLD_BYTES, so that another node can
  * give it instead. The client's connection is closed if its node is lost after that, or while the
- * session is pinned.
+ * session is pinned, which means that it has state that no item describes.
  *
  * A transaction that is lost with its node or its leader is replayed (replay.h) before the journal
  * is sent. Sessions that have just changed their node let all replays go first, for at most
@@ -43,15 +44,17 @@ struct proxy {
 /* What the client is waiting for. All zero while it is not. */
 struct proxy_command {
 	bool pending;
-	uint8_t code;	     /* enum packet_command; 0: the greeting, or a step of a login */
-	size_t at;	     /* in the journal */
-	unsigned tries;	     /* nodes that it has been sent to */
-	uint64_t since_ms;   /* when it began, or last lost a node that had it */
-	bool reads;	     /* it is a SELECT, and no node has announced a write for it */
-	bool aborted;	     /* the last node has reported that its transaction is lost */
-	bool has_file;	     /* LOAD DATA */
-	bool receives_file;  /* the client has not sent all of it yet */
-	bool doomed;	     /* it gets 1105 once its old node is fenced */
+	uint8_t code;	    /* enum packet_command; 0: the greeting, or a step of a login */
+	size_t at;	    /* in the journal */
+	unsigned tries;	    /* nodes that it has been sent to */
+	uint64_t since_ms;  /* when it began, or last lost a node that had it */
+	bool reads;	    /* it is a SELECT, and no node has announced a write for it */
+	bool aborted;	    /* the last node has reported that its transaction is lost */
+	bool has_file;	    /* LOAD DATA */
+	bool receives_file; /* the client has not sent all of it yet */
+	/* It cannot be repeated, so it fails with 1105 once another node has taken over the
+	 * session and fenced the old node. */
+	bool doomed;
 	bool half_delivered; /* the client has a part of the response */
 };
 
@@ -80,7 +83,9 @@ struct proxy_session {
 	/* Login steps (RELAY_MORE) for the journal: those sent to the client, and those received
 	 * from the current node. */
 	unsigned login_steps, steps_seen;
-	bool abandoned; /* for RELAY_ABANDONED */
+	/* The proxy has given up the last command, whose outcome is unknown. The next node is told
+	 * so with RELAY_ABANDONED. */
+	bool abandoned;
 	struct proxy_command command;
 	/* The part of the response that has not been passed to the client yet. */
 	struct buf held;

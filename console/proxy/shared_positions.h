@@ -5,7 +5,8 @@
  * sees every acknowledged write, whichever processes the two connections are in.
  *
  * The layout is part of VERSION_TRANSFER (transfer.h). A process that dies during an update may
- * leave a position whose seal is wrong; nodes ignore that, and the next write replaces it.
+ * leave a position whose seal (the value by which nodes authenticate it) is wrong; nodes ignore
+ * that, and the next write replaces it.
  *
  * Threads: one in each process.
  */

@@ -1,5 +1,5 @@
-/* What the proxy stores for the nodes without understanding it (common/proto/relay.h): each
- * session's items, and the log positions that its clients have seen.
+/* What the proxy stores for the nodes without understanding it (common/proto/relay.h): the items
+ * that make up each session's state, and the log positions that its clients have seen.
  *
  * Threads: the event loop.
  */

@@ -47,7 +47,8 @@ void lookup_listed(struct mount *m, pid_t thread, uint64_t parent, struct slice 
 		   uint64_t asked_us);
 /* The thread has created a file in a directory, as a request that began at asked_us has shown. */
 void lookup_created(struct mount *m, pid_t thread, uint64_t parent, uint64_t asked_us);
-/* The thread changes a name or attributes, so its last lookups were not for a stat. */
+/* The thread changes a name or attributes, so its recent lookups no longer count as a series of
+ * stat calls, for which entries would be fetched ahead. */
 void lookup_changed(struct mount *m, pid_t thread);
 /* The thread has taken a lock or got ESTALE: nothing that was fetched before may be used. */
 void lookup_forget(struct mount *m, pid_t thread);

@@ -71,9 +71,9 @@ struct mount {
 	pthread_mutex_t table_lock;
 	struct inode *slots[MOUNT_INODE_SLOTS];
 	struct inode *unsaved; /* those with changes that the cluster does not have */
-	uint32_t opened;       /* handles */
-	bool pressed;	       /* memory is short: store what there is */
-	bool hurry;	       /* save all at once: the mount ends */
+	uint32_t opened;       /* number of open file handles */
+	bool pressed;	       /* memory is low: store buffered writes on the nodes now */
+	bool hurry;	       /* the mount is ending: save all changes without delay */
 	bool ticking;
 	pthread_cond_t tick;
 };

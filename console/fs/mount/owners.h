@@ -18,8 +18,8 @@ struct owner {
 	uint64_t number;
 	bool flock;
 	pid_t process;
-	bool exclusive;	   /* it has had such a lock */
-	uint64_t from, to; /* all that it holds lies between; both 0: it holds nothing */
+	bool exclusive;	   /* it has taken an exclusive lock since it last held nothing */
+	uint64_t from, to; /* a byte range that covers all its locks; both 0: it holds none */
 };
 
 /* Notes the owner of an FS_LOCK before that is sent. NULL: no memory. */
@@ -33,7 +33,8 @@ bool owners_had_exclusive(const struct inode *i, const struct fs_op *lock);
 /* Removes the owners of a handle, up to the first whose locks must be released. false: none is
  * left. */
 bool owners_take(struct handle *h, struct fs_op *ret_unlock);
-/* Their session has ended: marks the handles that held locks. */
+/* Call it when the session that held the inode's locks has ended. Marks the handles that held locks
+ * as having lost them. */
 void owners_lose(struct inode *i);
 
 #endif

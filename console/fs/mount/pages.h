@@ -26,9 +26,11 @@ int pages_start(struct mount *m, struct err *e);
 
 /* Differs whenever the contents do, also across a restore, which sets generations back. */
 uint64_t pages_version(const struct fs_attr *attr);
-/* Whether the kernel's pages are those of i->cluster. If not, the caller must have them dropped. */
+/* Whether the kernel's pages have the version of i->cluster, the attributes that the cluster last
+ * reported. If not, the caller must have them dropped. */
 bool pages_revalidate(struct inode *i);
-/* This mount alone has turned i->cluster into `attr`. */
+/* Advances the remembered version from that of i->cluster to that of `attr`, without dropping
+ * pages. Call it only if this mount's own change is the sole difference between the two. */
 void pages_follow(struct inode *i, const struct fs_attr *attr);
 
 /* Makes the kernel drop the file's attributes, and its pages from that offset on. Then calls

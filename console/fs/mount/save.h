@@ -1,10 +1,10 @@
 /* Saving: from the write of a program to the commit of the cluster.
  *
- * Written bytes go into the inode's `filling` bunch. One that is full is stored on the nodes at
- * once, while the program goes on writing. At close, fsync, or after a while (ticker.h), everything
- * unsaved of a file goes to the cluster in one request: that it exists, what was written (the bytes
- * themselves if the file is small, otherwise the pieces of the chunks), its attributes. An inode
- * has one such request at a time; what is changed meanwhile is in the next.
+ * Written bytes go into the inode's current write buffer, `filling`. A buffer that is full is
+ * stored on the nodes at once, while the program goes on writing. At close, fsync, or after a while
+ * (ticker.h), everything unsaved of a file goes to the cluster in one request: that it exists, what
+ * was written (the bytes themselves if the file is small, otherwise the pieces of the chunks), its
+ * attributes. An inode has one such request at a time; what is changed meanwhile is in the next.
  *
  * Appends are sent in order and without a position, and a write is never divided between requests.
  * The client repeats a request under its first number, so the cluster applies it once.
@@ -20,7 +20,7 @@
 
 #include "console/fs/mount/inode.h"
 
-/* What is in `filling` does not change any more, and goes to the nodes. */
+/* Closes the buffer `filling` to further writes, and begins to store it on the nodes. */
 void save_seal(struct inode *i, struct inode_waiter **ready);
 /* Tells the cluster of a new file, without its contents. */
 void save_make(struct inode *i, struct inode_waiter **ready);

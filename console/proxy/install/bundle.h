@@ -35,7 +35,8 @@ int bundle_new_key(struct cli *cli, const struct conf_proxy *p, struct err *e);
  * CERT_S, the existing renewals are kept instead. */
 int bundle_certify(const struct cluster_conf *c, const struct conf_proxy *p, uint64_t for_s,
 		   struct err *e);
-/* Replaces an old certificate by the renewal that the proxy has taken by now, if it can. */
+/* If the bundle's certificate expires soon, replaces it by the pre-signed renewal that the running
+ * proxy will have switched to, if there is one. */
 void bundle_follow_renewals(const struct cluster_conf *c, const struct conf_proxy *p);
 /* Makes whatever is missing or outdated. ERR_REFUSED: that would revoke a key. */
 int bundle_update(struct cli *cli, const struct conf_proxy *p, bool *ret_changed, struct err *e);

@@ -21,7 +21,8 @@ enum plan_kind {
 	PLAN_PAUSE,	/* SIGSTOP; SIGCONT at the end */
 	PLAN_RESTART,	/* stops and starts one node after the other; over when all are done */
 	PLAN_PARTITION, /* both ends are told; healed at the end */
-	PLAN_INJECT,	/* a fault of the nodes' disk or clock, or of their messages; a lease */
+	/* A fault of the nodes' disk or clock, or of their messages; it expires by itself. */
+	PLAN_INJECT,
 	PLAN_KINDS
 };
 
@@ -43,7 +44,7 @@ struct plan_fault {
 	uint32_t nodes;	 /* mask of ids, bit 1 << id */
 	bool leader;	 /* `group`'s leader, unless in `nodes`, replaces the lowest id */
 	uint32_t group;
-	bool by_lease;	     /* PARTITION: ends by its lease, nobody heals it */
+	bool by_lease;	     /* PARTITION: it expires by itself, and is not healed */
 	bool by_sync;	     /* KILL: the nodes end by a failed sync, not by a signal */
 	struct fault inject; /* INJECT: kind, amount, spread and seed */
 	bool takes_quorum;   /* intentionally leaves no majority, alone or with other faults */

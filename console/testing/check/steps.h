@@ -33,7 +33,7 @@ struct check {
 	struct feeder *feeder;
 	struct fault_run *faults;
 	uint32_t mask;	 /* the running nodes */
-	uint32_t leader; /* at the last look */
+	uint32_t leader; /* id of the leader when it was last looked up */
 	uint32_t emptied;
 	uint64_t index; /* the last entry at the last time that all nodes agreed */
 	/* Results of the steps: */

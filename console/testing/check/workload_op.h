@@ -3,7 +3,8 @@
  *
  * Registers, lists, sets and counters are rows with whole numbers as keys; in the history a key is
  * called "NAMESPACE.NUMBER". Lists and sets that have become long are replaced by new ones, so that
- * reads stay small. A new one's number is that of the old one plus the number of places.
+ * reads stay small. A namespace has `keys` slots, each with one list or set in use, and a new one's
+ * number is that of the old one plus `keys`.
  *
  * Threads: any, each with its own request and random state. The shape is shared.
  */
@@ -25,7 +26,7 @@
 struct workload_shape {
 	uint32_t keys, accounts, namespaces;
 	uint32_t session_percent, stale_percent;
-	/* By kind (append, set), namespace and place: number of requested additions. */
+	/* By kind (append, set), namespace and slot: number of requested additions. */
 	_Atomic uint32_t *used[WORKLOADS];
 	_Atomic int64_t last_value[WORKLOADS]; /* values are never used twice */
 };

@@ -1,10 +1,11 @@
 /* Decides whether some of the given changes, each applied completely or not at all, add up to a
  * given difference.
  *
- * A change moves an amount from one place to another, or adds it to a place from nowhere (a counter
- * has one place). Equal changes are grouped. The search is depth-first, place by place. The
- * remaining changes limit what each place can still reach, which prunes the search; combinations
- * that have failed are remembered. Every step counts against the given limit.
+ * A change moves an amount from one place (an account, numbered from 0) to another, or adds it to a
+ * place from nowhere (a counter has one place). Equal changes are grouped. The search is
+ * depth-first, place by place. The remaining changes limit what each place can still reach, which
+ * prunes the search; combinations that have failed are remembered. Every step counts against the
+ * given limit.
  *
  * Threads: one.
  */

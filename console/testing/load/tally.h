@@ -86,7 +86,8 @@ void tally_error(struct load_tally *t, int code, struct slice text);
 void tally_sum(const struct tally_caller *c, struct load_counts *counts);
 /* Latencies in microseconds since tally_restart. */
 void tally_latency(struct load_tally *t, struct hist *ret_hist);
-/* Latencies since the call before. `*all` must be empty at first and belongs to this function. */
+/* Latencies since the previous call. `*all` holds the totals at that call: it must be empty at
+ * first, and only this function may change it. */
 void tally_recent(struct load_tally *t, struct hist *all, struct hist *ret_recent);
 /* Returns the errors, the most frequent first, and their number. */
 size_t tally_errors(struct load_tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX]);

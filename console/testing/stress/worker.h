@@ -19,7 +19,8 @@ struct stress_worker {
 	_Atomic uint32_t n; /* number of the last write sent */
 	uint64_t position;  /* index of the next key if they are used in order */
 	bool last_unknown;
-	bool settled; /* was answered after the tables' creation: its session sees them */
+	/* It has had a response since the tables were created, so its session reads see them. */
+	bool settled;
 	/* The request in flight: */
 	bool reading;
 	uint64_t started_us;

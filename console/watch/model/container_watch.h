@@ -16,8 +16,8 @@ struct container_watch *container_watch_new(void);
 /* Waits for an answer that is on its way. */
 void container_watch_free(struct container_watch *w);
 
-/* Returns what was seen last, and has it looked at again. CONTROL_UNKNOWN until the first answer; w
- * may be NULL. */
+/* Returns the last known state of the node's container, and requests a new query. The state is
+ * CONTROL_UNKNOWN until the first answer; w may be NULL. */
 void container_watch_look(struct container_watch *w, const struct conf_node *node,
 			  struct control_look *ret_look);
 

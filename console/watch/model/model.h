@@ -207,7 +207,9 @@ struct model_event {
 	uint64_t lasted_ms; /* its absence until at_us; LEADER: the time without writes */
 	uint32_t witness;   /* id of the node that reported it; 0: the member itself */
 	bool in_minority;   /* the witness may have been cut off itself */
-	uint32_t topic;	    /* the same for a problem or fault and its end; 0: neither */
+	/* Identifies a problem or fault: the events of its beginning and its end have the same
+	 * number. 0: the event is about neither. */
+	uint32_t topic;
 };
 /* Events in order of time; i < model_events(). */
 size_t model_events(const struct model *m);

@@ -132,7 +132,7 @@ struct node_event;
 void failovers_take(struct model *m, const struct log_line *line, const struct node_event *e);
 
 /* --- lines.c --- */
-/* keep false: only looks for an event. */
+/* Adds a log line and any event in it. With keep false, the line itself is not stored. */
 void lines_take(struct model *m, uint32_t node, const json_t *log, bool keep);
 void entries_take(struct model *m, json_t *change);
 void entry_free(void *item);

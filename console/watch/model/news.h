@@ -22,8 +22,8 @@
  *             {"id":7,"code":0,"ms":31,"says":"…"} when it ends
  *   load      how fast each worker of a load test on this machine is: {"phase":"populate|mixed",
  *             "workers":[{"name":"worker-1","state":"running","rows":9000,"requests":18,"errors":0,
- *             "per_s":4500.0,"p50_ms":1.2,"p99_ms":8.1}]}. per_s: rows while filling, then
- * requests; it and the latencies are missing if the worker does nothing now
+ *             "per_s":4500.0,"p50_ms":1.2,"p99_ms":8.1}]}. per_s counts rows while tables are
+ *             filled, and requests later; it and the latencies are missing for an idle worker
  *
  * Unknown kinds and fields are skipped, so that an older console can read a newer recording.
  */

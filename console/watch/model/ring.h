@@ -30,7 +30,7 @@ void ring_done(struct ring *r);
 
 /* at_us must not decrease. */
 void ring_push(struct ring *r, uint64_t at_us, void *take_item, size_t bytes);
-/* The same for any time: newer items move up. */
+/* Like ring_push, but at_us may be any time: the item is inserted in order of time. */
 void ring_insert(struct ring *r, uint64_t at_us, void *take_item, size_t bytes);
 void ring_remove(struct ring *r, size_t i);
 /* Returns item i < r->n; 0 is the oldest. */

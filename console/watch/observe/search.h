@@ -33,7 +33,8 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 
 /* Makes a row of search_wal_fields from a line of the change feed. */
 json_t *search_wal_row(const json_t *change);
-/* For a log whose beginning is gone: sets "discarded" in `part`, unless the log covers "since". */
+/* Call it for a log whose oldest entries have been deleted. Sets "discarded" in `part`, that log's
+ * element for search_result, unless the log reaches back to the query's "since". */
 void search_note_discarded(json_t *part, const json_t *query);
 /* Merges lists of {"name":…,"matches":[newest first],"searched":…,"oldest":…,"complete":…} or
  * {"name":…,"error":…} into a result. unit: what was counted. */

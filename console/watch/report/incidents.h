@@ -40,8 +40,8 @@ struct incident {
 	bool open;			   /* a member is still absent */
 	struct absence absences[INCIDENT_ABSENCES_MAX];
 	size_t absences_n;
-	/* The first of each topic besides the trigger's, unless it ended within INCIDENT_BRIEF_US.
-	 */
+	/* The first event of each problem (model_event.topic) other than the trigger's, unless the
+	 * problem ended within INCIDENT_BRIEF_US. */
 	const struct model_event *problems[INCIDENT_PROBLEMS_MAX];
 	size_t problems_n;
 	bool more_problems;

@@ -132,7 +132,8 @@ void ui_region(struct ui *ui, struct pane pane, unsigned key);
 size_t ui_tables(const struct ui *ui, const struct key **ret_tables, const void **ret_state);
 bool ui_key_works(const struct ui *ui, const struct key *k, const void *state);
 
-/* As key_label, but for the key to press: vi keys displace some others. */
+/* Like key_label, but names the key that the user must press: with vi keys, h and others move the
+ * cursor, so their usual functions are on other keys. */
 const char *ui_key_label(const struct ui *ui, const struct key *k, char *ret_name, unsigned size);
 
 #endif

@@ -37,7 +37,8 @@ struct view {
 	/* For lists (list_keys.h): returns the rows that pass the filter, as objects or lines of
 	 * text, and the row at the cursor if there is one. */
 	json_t *(*rows)(struct ui *ui, void *state, size_t *ret_cursor);
-	/* Looks further than the list, when a filter has been entered. */
+	/* Called on Enter in the filter's input: searches the cluster for these terms, beyond the
+	 * rows that the list has. */
 	void (*search)(struct ui *ui, const char *terms);
 	const char *search_help;
 	/* For read-only views over others: a key that works in all views closes this view and then

@@ -45,14 +45,16 @@ struct generator {
 	uint32_t values_n;
 	uint32_t least, most;
 	uint32_t stage;
-	/* Of STAGE: a time with another generator, which sets that of the row; NULL: none. */
+	/* Of STAGE: a time column of the same row, with another kind of generator, from whose value
+	 * the row's base time is computed; NULL: none. */
 	const struct data_column *anchor;
-	struct key_part *part; /* chooses instead of chance; NULL: none */
-	uint64_t share;	       /* of 2^53 */
+	/* The part of a key that selects the value (key_part.h); NULL: none, so it is random. */
+	struct key_part *part;
+	uint64_t share; /* CHANCE: the probability of true, times 2^53 */
 	struct pattern *pattern;
 	struct generator *element;
 	double skew;	/* of RANGE, CHOICE and REFERENCE; 0: all values are equally frequent */
-	uint64_t nulls; /* share of 2^53 */
+	uint64_t nulls; /* the probability of a null, times 2^53 */
 };
 
 /* Number of different values less 1, for kinds that make one of a known number: those can be unique

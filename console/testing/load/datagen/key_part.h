@@ -65,7 +65,9 @@ struct picker {
 	uint64_t seed;
 	uint64_t rows;	  /* of the table */
 	uint64_t choices; /* rows of the parent, or values of the column */
-	uint64_t longest; /* run that is left after this digit; of a counter, the run it counts */
+	/* Rows in the longest run that this digit leaves; of a counter, in the longest that it
+	 * counts. */
+	uint64_t longest;
 	struct zipf zipf;
 	struct permutation order; /* of skewed choices */
 };

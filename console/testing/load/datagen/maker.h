@@ -11,13 +11,17 @@
 struct maker {
 	const struct data_table *table;
 	const struct data_column *column;
-	uint64_t count;	     /* rows of the table; of a counter, its values */
+	/* Rows of the table; if the column is the counter of a composite key (key_part.h), the
+	 * number of its values. */
+	uint64_t count;
 	uint64_t seed;	     /* of the column */
 	uint64_t table_seed; /* for names that agree within a row */
 	/* Of unique columns and skewed references: the order of the values. */
 	struct permutation order;
 	struct zipf zipf;
-	struct maker *target;  /* makes the referenced column, or the anchor; NULL: none */
+	/* Makes the referenced column, or the time column that this one's time is computed from;
+	 * NULL: none. */
+	struct maker *target;
 	struct picker *picker; /* of the generator's part; NULL: none */
 	bool to_itself;	       /* the referenced table is its own */
 	bool may_be_long;      /* its texts may have to be cut */

@@ -14,9 +14,9 @@ struct permutation {
 };
 
 void permutation_init(struct permutation *p, uint64_t seed, uint64_t last);
-/* The number at a place from 0 to last. */
+/* Returns the number at a position, from 0 to last, in the random order. */
 uint64_t permutation_at(const struct permutation *p, uint64_t place);
-/* The place of a number from 0 to last. */
+/* The inverse: returns the position of a number from 0 to last. */
 uint64_t permutation_find(const struct permutation *p, uint64_t number);
 
 #endif

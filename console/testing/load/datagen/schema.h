@@ -136,7 +136,10 @@ struct data_table {
 	bool referenced; /* by a foreign key */
 	uint32_t rank;	 /* from 1: the order in which to fill the tables, parents first */
 	struct key_part *parts;
-	/* For schema_rows: a number, or else a multiple of another table's or the command's. */
+	/* The row count (schema_rows) is `rows`. If that is 0, it is rows_millionths / 1000000
+	 * times the count of the table rows_per, or of the command's count if that is NULL, and at
+	 * most rows_max unless that is 0. If rows_millionths is 0 too, it is the command's
+	 * count. */
 	uint64_t rows, rows_millionths, rows_max;
 	const struct data_table *rows_per;
 	unsigned line;

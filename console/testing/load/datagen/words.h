@@ -1,7 +1,8 @@
 /* Small lists of names and words, from which texts are made that look like those of people. Pure.
  *
- * Lists of one topic have the same length, and their words at one place belong together: the
- * country of a city, or a name as it is written in an address. */
+ * Lists of one topic have the same length, and their words at the same index belong together: the
+ * country of a city, or a name as it is written in an address.
+ */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_DATAGEN_WORDS_H
 #define DROVER_CONSOLE_TESTING_LOAD_DATAGEN_WORDS_H
 

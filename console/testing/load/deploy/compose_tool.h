@@ -1,8 +1,8 @@
 /* Runs Compose for one file and one project: docker-compose or `docker compose`, whichever is
  * there.
  *
- * Compose speaks to docker's engine. Where podman runs the containers, podman answers in docker's
- * place while a command lasts.
+ * Compose speaks to docker's engine. Where podman runs the containers, a podman service provides
+ * docker's API for the duration of each command.
  *
  * Threads: one at a time; it sets DOCKER_HOST of this process for podman.
  */

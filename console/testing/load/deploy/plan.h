@@ -127,7 +127,7 @@ struct plan_service {
 	/* Needs what others have written to a volume that is not shared: it is only possible where
 	 * all run on one machine. */
 	bool beside_others;
-	uint32_t retries;	      /* after a failure; of those that end */
+	uint32_t retries;	      /* restarts after a failure, unless it is PLAN_LASTING */
 	uint32_t group;		      /* of the files in its volumes; 0: the image sees to it */
 	struct plan_words entrypoint; /* empty: the image's own */
 	struct plan_words command;
@@ -141,8 +141,8 @@ struct plan_service {
 	uint16_t ports[PLAN_PORTS_MAX]; /* that others connect to */
 	size_t ports_n;
 	const char *publish; /* IP:PORT of this machine that leads to the first one; NULL: none */
-	const struct plan_service
-		*waits[PLAN_WAITS_MAX]; /* until they are healthy, or have begun */
+	/* It starts after these are healthy, or have started if they have no health check. */
+	const struct plan_service *waits[PLAN_WAITS_MAX];
 	size_t waits_n;
 };
 

@@ -8,9 +8,9 @@
  *	secrets/password              made once, for its owner only
  *	results/, data/               what workers write
  *
- * A second call for the same directory writes the files anew, but for the password, which a
- *database's volume may already have. Files of these names that somebody else has made are refused.
- *Each file with the password has a .gitignore beside it.
+ * A second call for the same directory rewrites all files except the password, which a database's
+ * volume may already use. Files of these names that somebody else has made are refused. Each file
+ * with the password has a .gitignore beside it.
  */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_DEPLOY_PLAN_FILES_H
 #define DROVER_CONSOLE_TESTING_LOAD_DEPLOY_PLAN_FILES_H

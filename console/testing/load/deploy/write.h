@@ -1,8 +1,8 @@
 /* Turns a plan into files for Compose and for Kubernetes.
  *
- * Neither changes texts: what Compose would replace ($NAME) and what Kubernetes would ($(NAME)) is
- * written so that it stays. The password is not in these files, but for kubernetes_write_secret,
- * whose file is for its owner only.
+ * Strings reach the containers unchanged: what Compose ($NAME) or Kubernetes ($(NAME)) would expand
+ * is escaped. The password is only in the Kubernetes document marked `secret`, whose file is for
+ * its owner only.
  */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_DEPLOY_WRITE_H
 #define DROVER_CONSOLE_TESTING_LOAD_DEPLOY_WRITE_H

@@ -6,7 +6,8 @@
  *
  * Messages are Protocol Buffers (kafka_proto.h), or JSON objects. The producer is idempotent: when
  * the library sends something again the server notices. Only after a crash or a long outage must a
- * batch be written with `again`; then the topic is read once to see which rows have arrived.
+ * batch be written a second time (source_batch.again); then the topic is read once to see which
+ * rows have arrived.
  *
  * A topic has no rows that could be read or changed one by one.
  */

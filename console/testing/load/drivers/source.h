@@ -79,9 +79,9 @@ struct source_kind {
 	 * The tables of lower rank that it refers to must exist. If it refers to one of higher
 	 * rank, call this again when that exists. */
 	int (*create)(struct source *s, const struct data_table *t, struct err *e);
-	/* The same for a table that only this worker will write: what costs time with every row, as
-	 * a primary key does, may wait until finish, or until a batch is written `again`. NULL: the
-	 * source makes no difference. */
+	/* Like create, for a table that only this worker will write. Whatever slows down each
+	 * insert, such as a primary key, may be postponed until finish, or until a batch is written
+	 * with `again`. NULL: create is used for such tables too. */
 	int (*create_alone)(struct source *s, const struct data_table *t, struct err *e);
 	int (*drop)(struct source *s, const struct data_table *t, struct err *e);
 

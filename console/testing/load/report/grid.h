@@ -24,8 +24,9 @@ void grid_cell(struct report_grid *g, const char *fmt, ...) __attribute__((forma
 /* Separates the rows so far from the next ones. */
 void grid_rule(struct report_grid *g);
 void grid_print(const struct report_grid *g, FILE *f, enum grid_form form);
-/* With the classes of the report's page: wide, and n for numbers. */
+/* Appends it as an HTML table, with the CSS classes of the report's page: "wide" around the table,
+ * and "n" for numbers. */
 void grid_html(const struct report_grid *g, struct buf *b);
-size_t grid_rows(const struct report_grid *g); /* not NULL */
+size_t grid_rows(const struct report_grid *g); /* g must not be NULL */
 
 #endif

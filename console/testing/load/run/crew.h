@@ -93,9 +93,9 @@ int crew_run(struct crew *c, struct result *r, struct result_phase *phase, struc
 /* The rows of a table, made by this member alone. */
 int crew_rows(struct crew_member *m, uint32_t table, struct rows **ret_rows, struct err *e);
 
-/* Does something with m->session.source until it is done, or fails in a way that would not change.
- * Failures are counted, the last one with its latency. *lost is set when an attempt may have been
- * done although it failed. */
+/* Calls `attempt`, which uses m->session.source, until it succeeds or fails in a way that a retry
+ * would not change. Failures are counted, the last one with its latency. *lost is set when an
+ * attempt may have taken effect although it failed. */
 int crew_insist(struct crew_member *m,
 		int (*attempt)(struct crew_member *m, void *ctx, struct err *e), void *ctx,
 		bool *lost, uint64_t planned_us, struct err *e);

@@ -1,5 +1,7 @@
-/* What a ledger of the mixed phase says about itself: seed, hot rows, and which rows of which
- * tables its keys are. One line of JSON. */
+/* Writes the title of a ledger, the file in which the mixed phase records the version of each row
+ * (mix.h). The title is one line of JSON: the seed, the number of hot rows, and the ranges of rows
+ * that the ledger covers.
+ */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_RUN_MIX_TITLE_H
 #define DROVER_CONSOLE_TESTING_LOAD_RUN_MIX_TITLE_H
 

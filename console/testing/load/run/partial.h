@@ -5,9 +5,9 @@
  * What was measured since the last save is lost with the process; the rows themselves are counted
  * all the same (progress.h).
  *
- * Among other workers, the test has gone on meanwhile: the time without a process is part of the
- * phase, and the mixed phase is continued. A worker that runs alone, or comes back much later,
- * counts only its time at work, and begins the mixed phase anew.
+ * If there are other workers, the test has continued while this one was down: that time counts as
+ * part of the phase, and the mixed phase is continued. A worker that runs alone, or comes back much
+ * later, counts only its time at work, and begins the mixed phase anew.
  *
  * Threads: one.
  */
@@ -23,7 +23,8 @@ struct partial {
 	bool mixing; /* set by the worker: the filling is over */
 };
 
-/* `now` is the result under way; it must outlive the partial one. */
+/* `metrics` is the path of the worker's result file, beside which the measurements are saved. `now`
+ * is the result under way; it must outlive *p. */
 int partial_open(struct partial *p, const char *metrics, const struct result *now, struct err *e);
 /* Reads what earlier processes have left, and notes the restart. */
 void partial_resume(struct partial *p, uint32_t worker, bool among_others);

@@ -2,7 +2,7 @@
  *
  * A batch is noted as begun before it is sent, and as done when the source has it. A worker that
  * was killed goes on with what is not done; what was begun may be there already and is written with
- * `again`, so that no row is there twice and none is missing.
+ * source_batch.again, which skips existing rows, so that no row is there twice and none is missing.
  *
  * File: a line with its version and the state of the run ('+' unfinished, '*' unfinished
  * and appending to rows that were there before, '=' finished), a line

@@ -18,7 +18,7 @@ struct roll_worker {
 	uint32_t offset_ms[ROLL_PHASES]; /* how late it joined each phase */
 	struct result *live;		 /* made of its reports, until it sends its result */
 	bool between_stages;
-	uint32_t measured_round; /* the last one that is in stage_sum */
+	uint32_t measured_round; /* the last round whose measurements it has added to stage_sum */
 };
 
 struct roll {
@@ -33,7 +33,7 @@ struct roll {
 	uint32_t round; /* 0: none has begun */
 	double stage_rate;
 	struct result_phase stage_sum;
-	uint32_t stage_workers; /* in the sum */
+	uint32_t stage_workers; /* number of workers included in stage_sum */
 	struct result_stages stages;
 	char news[32][COORDINATOR_TEXT_MAX]; /* a ring */
 	uint64_t news_reported, news_n;
@@ -57,7 +57,8 @@ int roll_result(struct roll *r, uint32_t worker, struct result *take_result, str
 
 /* Counts those as missing that are away for too long. true: a phase begins now. */
 bool roll_look(struct roll *r, uint64_t now_ms, enum join_phase *ret_phase);
-/* A worker waits for the next stage. `measured`: in that round, at that rate; NULL: it is new. */
+/* Notes that a worker waits for the next stage. `measured` is what it has measured in `round`, at
+ * `rate`; NULL: it has not run a stage yet. */
 void roll_stage(struct roll *r, uint32_t worker, uint32_t round, double rate,
 		const struct result_phase *measured);
 /* If all workers wait: adds their stage to r->stages, begins the next round, and returns how many

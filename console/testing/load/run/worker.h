@@ -67,7 +67,7 @@ struct worker_options {
 	const struct result_setting *settings; /* for the result; at most RESULT_SETTINGS_MAX */
 	size_t settings_n;
 	FILE *log;
-	bool (*stopped)(void); /* asked all the time, as cli_interrupted */
+	bool (*stopped)(void); /* polled, like cli_interrupted; true stops the worker */
 };
 
 /* Returns the result also after a failure, if the worker had begun; *ret_result is NULL otherwise.

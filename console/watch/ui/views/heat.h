@@ -20,7 +20,8 @@ double heat_edge_ms(int row, int rows);
  * real latencies. */
 void heat_shares(double p50_ms, double p99_ms, int rows, double *ret_shares);
 
-/* Whether there are no colours or no shades, so that characters must show everything. */
+/* Whether the theme is mono or the terminal lacks UTF-8, so that heat cannot be drawn as
+ * coloured shades. */
 bool heat_is_plain(void);
 /* Returns a cell with an intensity of `level`, 0 to 1, in the colour of `heat`. 0: blank. */
 struct graph_cell heat_cell(double level, double heat);

@@ -52,7 +52,7 @@ struct found_note {
 struct found_table {
 	const char *name;
 	bool marked;		   /* drover load has created it */
-	bool commented;		   /* by somebody else */
+	bool commented;		   /* it has a table comment, which may be SQL_MARK */
 	const char *distant_child; /* a table of another database that refers to it; NULL: none */
 	struct found_column *columns;
 	struct found_key *keys;

@@ -1,6 +1,8 @@
 /* Statements with parameters, for servers that speak MySQL's protocol.
  *
- * MySQL's shapes go in and out as GeoJSON; drover keeps them as text. Threads: pure. */
+ * Geometry values are sent to MySQL and read from it as GeoJSON; drover keeps them as text.
+ * Threads: pure.
+ */
 #ifndef DROVER_CONSOLE_TESTING_LOAD_DRIVERS_MYSQL_MYSQL_TEXT_H
 #define DROVER_CONSOLE_TESTING_LOAD_DRIVERS_MYSQL_MYSQL_TEXT_H
 

@@ -37,8 +37,8 @@ struct buf *postgresql_statement(struct postgresql *p, const char *words);
 /* "id", "name" … */
 void postgresql_put_columns(struct buf *b, const struct data_table *t);
 
-/* Begins a transaction with statements that may take longer than others. postgresql_end ends it,
- * and leaves the state of the last error alone. */
+/* Begins a transaction with statements that may take longer than others. postgresql_end ends it
+ * with `how`, "COMMIT" or "ROLLBACK", and preserves the SQLSTATE of the last error. */
 int postgresql_run_long(struct postgresql *p, const char *statements, void **ret_result,
 			struct err *e);
 void postgresql_end(struct postgresql *p, const char *how);

@@ -3,7 +3,8 @@
  * Lines of COPY hold fields in its text format, which was as fast as the binary one in batches of
  * 5,000 rows and faster in those of 1,000: in binary batches the server prepares more memory.
  *
- * Shapes are stored in PostgreSQL's own types, which need no extension: a polygon has one ring.
+ * Geometry values are stored in PostgreSQL's built-in types, which need no extension. A polygon
+ * therefore has only one ring.
  *
  * Threads: pure.
  */
