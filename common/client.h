@@ -15,7 +15,8 @@
  * without a usable hint, BUSY, NO_QUORUM, STALE and UNKNOWN_OUTCOME are retried after a pause;
  * NOT_LEADER with a hint, a lost link, and UNREACHABLE while other nodes are left are retried at
  * once. STALE and DISK_FULL are retried for at most 2 s. All other statuses are final. A write that
- * is certainly undone is not retried after a pause in the last 100 ms (or quarter) of its deadline.
+ * was certainly not executed is not retried after a pause in the last 100 ms (or quarter) of its
+ * deadline.
  *
  * Outcome after the last try: UNKNOWN_OUTCOME if the request may have been executed: the deadline
  * has passed after it was sent, or the link broke and it has no (client, sequence). This also holds
@@ -70,7 +71,7 @@ int caller_new(struct caller **ret_caller, struct client *c, struct err *e); /* 
 void caller_free(struct caller *k); /* must be idle; before or after client_free and hub_free */
 uint64_t caller_id(const struct caller *k);
 
-bool caller_in_transaction(const struct caller *k); /* idle */
+bool caller_in_transaction(const struct caller *k); /* the caller must be idle */
 uint32_t
 caller_last_node(const struct caller *k); /* idle: the id of the node that was asked last */
 

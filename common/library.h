@@ -13,7 +13,7 @@
  *	};
  *
  * and calls library_load(&library, e) before it uses them. A library stays loaded until the program
- *ends.
+ * ends.
  *
  * Threads: any.
  */
@@ -32,8 +32,9 @@ struct library {
 	const char *file;		      /* with its ABI's number: "libpq.so.5" */
 	const char *package;		      /* of Debian */
 	const struct library_symbol *symbols; /* ends with a NULL name */
-	bool may_be_linked; /* prefer a copy that the program exports: scripts/dist */
-	bool loaded;	    /* private */
+	/* Use the copy that is linked into the program, if it has one (scripts/dist). */
+	bool may_be_linked;
+	bool loaded; /* private */
 };
 
 /* Loads the library unless that was done. ERR_NOT_FOUND: it is not installed; the text names the

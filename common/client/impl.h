@@ -66,7 +66,7 @@ struct caller {
 	struct client *client; /* NULL after client_free */
 	struct caller *prev, *next;
 	uint64_t id, sequence;
-	uint64_t transaction;	       /* number of the newest */
+	uint64_t transaction;	       /* the number of its latest transaction */
 	bool in_transaction;	       /* it is open */
 	char shard[SQL_NAMESPACE_MAX]; /* the user shard that it was sent to, or "" */
 	unsigned slot;		       /* index into a node's connections */
@@ -101,8 +101,10 @@ struct caller {
 	uint64_t full_us;    /* when a node first reported that it has no space; 0: none has */
 	int last_status;     /* status of the last failure */
 	char last_text[ERR_TEXT_MAX];
-	int lost_at;	     /* the node whose link was closed during this first step; or -1 */
-	atomic_bool expired; /* these three are for relay.h */
+	int lost_at; /* the node whose link was closed during this first step; or -1 */
+	/* These three are for relay.h's caller_expire(), caller_was_unanswered() and
+	 * caller_outdated_index(). */
+	atomic_bool expired;
 	bool unanswered;
 	struct seen_index outdated;
 	client_done *done;

@@ -87,7 +87,7 @@ struct conf_proxy {
 	bool insecure;			/* clients on other hosts need no TLS */
 	enum conf_tls_use tls;		/* for clients */
 	char tls_cert[CONF_TEXT_MAX], tls_key[CONF_TEXT_MAX]; /* paths on its host; "": none */
-	bool no_replay;					      /* of lost transactions */
+	bool no_replay;					      /* do not replay lost transactions */
 	uint32_t drain_ms;
 };
 
@@ -121,7 +121,8 @@ enum conf_chosen {
 	CONF_CHOSEN_TOTAL_MS = 8,
 };
 
-/* The atomic fields and the log levels change while the agent runs (conf_setting.h). */
+/* The atomic fields and the log levels change while the agent runs (conf_setting.h). A setting's
+ * comment usually begins with its default, after the name of its key if that differs. */
 struct agent_conf {
 	char path[CONF_PATH_MAX];
 	char dir[CONF_PATH_MAX];
@@ -166,7 +167,9 @@ struct agent_conf {
 	_Atomic uint64_t
 		wal_keep_entries; /* keep_entries, 100000: kept for a group when the log is cut */
 	_Atomic uint64_t wal_keep_bytes; /* keep_mb, 256: for all groups; above it more is cut */
-	_Atomic uint64_t wal_unshipped_bytes; /* unshipped_mb, 4096: beyond that, for the backup */
+	/* unshipped_mb, 4096: further log that is kept until the continuous backup or an export has
+	 * shipped it. */
+	_Atomic uint64_t wal_unshipped_bytes;
 	/* [store] */
 	uint32_t cache_kib; /* cache_mb, 256: writer's page cache per namespace, used as needed */
 	uint32_t reader_cache_kib;	  /* reader_cache_mb, 4 */
@@ -185,18 +188,21 @@ struct agent_conf {
 	uint32_t statements;		   /* 256 prepared statements kept per connection */
 	uint32_t sessions;		   /* 100000 clients remembered per namespace */
 	/* Contents of files (agent/chunks/): */
-	uint64_t files_reserve_bytes; /* files_reserve_mb: disk space they leave free; 0: by size */
-	_Atomic uint64_t
-		files_heal_bytes;  /* files_heal_mb, 50: copied in a second to replace copies */
-	uint32_t files_away_s;	   /* 600: a node away for so long is replaced */
-	uint32_t files_scrub_days; /* 30: between two checks of a chunk; 0: none */
+	/* files_reserve_mb: disk space they leave free; 0: a share of the disk's size. */
+	uint64_t files_reserve_bytes;
+	/* files_heal_mb, 50: bytes per second for recreating missing copies. */
+	_Atomic uint64_t files_heal_bytes;
+	/* 600: after this downtime, a node's copies are recreated elsewhere. */
+	uint32_t files_away_s;
+	uint32_t files_scrub_days;	  /* 30: between two checks of a chunk; 0: none */
 	_Atomic uint32_t files_compact_s; /* 300: between two passes of compaction; 0: none */
 	/* [limits] */
 	_Atomic uint32_t statement_ms;	  /* 10000 */
 	_Atomic uint64_t statement_bytes; /* statement_mb, 1024 */
-	_Atomic uint32_t busy_ms;	  /* 50: longer writes run offloaded; 0: never */
-	_Atomic uint32_t write_ms;	  /* 600000: highest time limit that a write may request */
-	_Atomic uint64_t write_bytes;	  /* write_mb, 4096: of the changes of one request */
+	/* 50: a write that blocks others for longer continues alongside them; 0: never. */
+	_Atomic uint32_t busy_ms;
+	_Atomic uint32_t write_ms;     /* 600000: highest time limit that a write may request */
+	_Atomic uint64_t write_bytes;  /* write_mb, 4096: of the changes of one request */
 	_Atomic uint32_t slow_ms;      /* 1000: statements that take longer are logged; 0: none */
 	_Atomic uint32_t slow_link_ms; /* 250: longer round trips are reported; 0: never */
 	_Atomic bool statement_stats;  /* yes */
@@ -233,8 +239,9 @@ struct agent_conf {
 	struct conf_node peers[CONF_NODES_MAX];
 	uint32_t users_n;
 	struct conf_user users[CONF_USERS_MAX];
-	bool overrides[CONF_ROWS_MAX]; /* by row: the file sets this cluster-wide setting */
-	_Atomic unsigned chosen;       /* enum conf_chosen */
+	/* For each row of the key table: the file sets this cluster-wide setting. */
+	bool overrides[CONF_ROWS_MAX];
+	_Atomic unsigned chosen; /* enum conf_chosen */
 };
 
 int cluster_conf_load(const char *path, struct cluster_conf *ret_conf, struct err *e);

@@ -99,7 +99,7 @@ struct link {
 	nng_stream *stream;
 	nng_aio *recv_aio, *send_aio;
 	int fd;		/* direct.c: the link's own, for the stream's socket; -1: NNG's aios */
-	uint64_t place; /* readers.c */
+	uint64_t place; /* its slot in the readers' table, with the generation (readers.c) */
 	struct hub_timer deadline; /* for the dial, then for the hello */
 	bool extended;		   /* the hello's deadline was extended; timer thread only */
 	bool greets_late;	   /* the greeting waits for TLS to choose our identity */
@@ -112,7 +112,7 @@ struct link {
 	bool writing;
 	/* Only with `fd`: */
 	bool reading;  /* a thread is reading; also set before direct_start */
-	bool again;    /* an event came meanwhile */
+	bool again;    /* more input was reported while that thread was reading */
 	bool ending;   /* the stream's end or an error was reported, and has not been read yet */
 	bool stuck;    /* the write waits for room in the socket's buffer */
 	bool has_room; /* room was reported since the last write began */

@@ -15,8 +15,9 @@
 #define COLLATION_GENERAL_CI 45	 /* utf8mb4_general_ci */
 #define COLLATION_UTF8MB4_BIN 46 /* drover's default */
 
-/* Added to the id in a type whose strings are compared by tailored weights (weights.h). Without it
- * they are compared by a substitute, as the keys of tables from earlier releases need. */
+/* A flag in a type's collation id: its strings are compared by tailored weights, the exact ones of
+ * that language or character set (weights.h). Without it they are compared by a similar collation,
+ * the substitute, by which the indexes of tables from earlier releases are sorted. */
 #define COLLATION_TAILORED 0x4000
 
 /* The rules from which a collation is derived, as far as any code depends on them. */
@@ -33,7 +34,7 @@ enum collation_family {
 
 /* Which differences count. They are named after MySQL's suffixes. */
 enum collation_strength {
-	STRENGTH_CI, /* not case; the name leaves accents open */
+	STRENGTH_CI, /* ignores case; the name does not say whether accents count */
 	STRENGTH_AI_CI,
 	STRENGTH_AS_CI,
 	STRENGTH_CS,

@@ -35,7 +35,7 @@ bool fulltext_is_same(struct fulltext_word a, struct fulltext_word b);
 bool fulltext_has(const struct fulltext_row *row, struct fulltext_word w);
 /* Without memory, it ends the statement's allowance (common/allowance.h). */
 struct fulltext_count fulltext_count(const struct fulltext_row *row, struct fulltext_word w);
-/* Ignored words at its beginning count only with `whole`. */
+/* Unless `whole` is set, ignored words at the beginning of the phrase are skipped. */
 bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, enum weights weights,
 			 bool whole);
 /* Are all words of the phrase among `distance` consecutive ones? The columns count as one text. */

@@ -68,7 +68,8 @@ struct fulltext_search {
 struct fulltext_query *fulltext_query_new(struct slice mode, struct slice text);
 /* false: there are too many words. */
 bool fulltext_query_keys(const struct fulltext_query *q, struct fulltext_search *ret);
-/* 0: the row does not match. If `totals` is NULL, InnoDB's is the number of matching words. */
+/* Returns the row's relevance; 0: it does not match. If `totals` is NULL and the mode is not
+ * FULLTEXT_MYISAM, returns the number of matching words instead. */
 double fulltext_query_relevance(const struct fulltext_query *q, const struct fulltext_row *row,
 				const struct fulltext_totals *totals);
 

@@ -11,17 +11,18 @@
 
 #include "common/proto/wire.h"
 
-/* Around a condition that compares a column with constants. Four numbers: one that the marks of a
- * SELECT share; a bit for each key that would search by this condition; the rows at which the
- * query stops, or 0; and 1 if an index has the rows in the wanted order. */
+/* Around a condition that compares a column with constants. The arguments are four numbers: the
+ * number of the SELECT, which all its hints share; a mask with a bit for each candidate index that
+ * could use this condition; the number of rows after which the query stops, or 0; and 1 if an index
+ * has the rows in the wanted order. */
 #define HINT_KEY "/*?key "
-/* Encloses SQL to omit if a key has many rows for each value of its first column. The argument is
- * that column's quoted name. */
+/* Encloses SQL to omit if an index has many rows for each value of its first column. The argument
+ * is that column's quoted name. */
 #define HINT_DENSE "/*?dense "
-/* Encloses SQL to omit if the keys of a SELECT find fewer rows than the table has. The argument is
- * that SELECT's number (see HINT_KEY). */
+/* Encloses SQL to omit if the candidate indexes of a SELECT find fewer rows than the table has. The
+ * argument is that SELECT's number (see HINT_KEY). */
 #define HINT_FEW "/*?few "
-/* Like HINT_FEW, but omitted if each key finds many rows relative to that SELECT's LIMIT. */
+/* Like HINT_FEW, but omitted if each index finds many rows relative to that SELECT's LIMIT. */
 #define HINT_MANY "/*?many "
 /* Around a condition that is false if its my_match() is 0. The quoted columns follow. */
 #define HINT_WORDS "/*?words "
@@ -30,8 +31,8 @@
 #define HINT_END "/*?*/"
 
 #define HINT_NAME_MAX 260 /* bytes of a name, with its NUL */
-#define HINT_MARKS_MAX 32 /* in a statement; further ones are ignored */
-#define HINT_KEYS_MAX 8	  /* of a SELECT */
+#define HINT_MARKS_MAX 32 /* hints in a statement; further ones are ignored */
+#define HINT_KEYS_MAX 8	  /* candidate indexes of a SELECT */
 
 struct hint {
 	enum hint_kind {

@@ -1,6 +1,7 @@
 /* The order of characters up to U+052F in Unicode's collation, version 4.0, as utf8mb4_unicode_ci
- * has it: by their places, not their weights. 0: it does not count; 0xffff: it counts as two
- * characters, those in `unicode_pairs`; 0xfffe: Unicode did not have it. */
+ * has it. Each entry is a character's rank in that order, not its Unicode weight. 0: the character
+ * is ignored; 0xffff: it counts as two characters, those in `unicode_pairs`; 0xfffe: Unicode did
+ * not have it. */
 #ifndef DROVER_COMMON_MYSQL_LETTERS_UNICODE_H
 #define DROVER_COMMON_MYSQL_LETTERS_UNICODE_H
 

@@ -10,17 +10,20 @@
 
 #include "common/buf.h"
 
-/* A comment with MySQL's definition: directly after the first parenthesis of a table or view, and
- * after a trigger's BEGIN. There a second one may follow, with its collation and sql_mode. */
+/* Begins a *note*, a comment with MySQL's definition. It comes directly after the first parenthesis
+ * of a table or view, or after a trigger's BEGIN. A trigger's note may be followed by a second one,
+ * MARK_SETTINGS, with its collation and sql_mode. */
 #define MARK_NOTE "/*my1 "
-#define MARK_FORMAT_2 "format=2 "     /* begins a table's note */
-#define MARK_ADDED "#added="	      /* may follow: a line that the parser takes for a comment */
-#define MARK_TAILORED "\n#tailored\n" /* may follow these: its columns have COLLATION_TAILORED */
-#define MARK_REVISED "\n#revised\n"   /* may follow these: my_table.revised */
-#define MARK_CORRECTED "#corrected\n" /* may follow that one: my_table.corrected */
-#define MARK_EXACT "\n#exact\n"	      /* may follow these: its decimals are my_type.corrected */
+/* These six may begin a table's note, in this order. The parser takes the lines with # for
+ * comments. The fields are those of common/mysql/schema/table.h and common/mysql/type.h. */
+#define MARK_FORMAT_2 "format=2 "     /* the table has format 2 */
+#define MARK_ADDED "#added="	      /* followed by my_table.added_from */
+#define MARK_TAILORED "\n#tailored\n" /* its columns have COLLATION_TAILORED */
+#define MARK_REVISED "\n#revised\n"   /* my_table.revised is set */
+#define MARK_CORRECTED "#corrected\n" /* my_table.corrected is set too */
+#define MARK_EXACT "\n#exact\n"	      /* its decimals have my_type.corrected */
 #define MARK_SETTINGS "*/ /*my2 "
-#define MARK_PROGRAM "program " /* may follow it: the trigger is interpreted */
+#define MARK_PROGRAM "program " /* may follow MARK_SETTINGS: the trigger is interpreted */
 /* May begin a view's query in its note (agent/planner/ddl/view_text.h). */
 #define MARK_VIEW_SETTINGS "/*modes %u collation %hu*/"
 /* With an error's text and "); ", the whole body of a trigger that cannot be compiled at present.
@@ -98,8 +101,9 @@ bool marks_take_view_settings(struct slice *query, unsigned *ret_modes, uint16_t
 /* `table.key`, for the name of a unique index that the planner has made. */
 struct slice marks_key_of_index(struct slice name);
 
-/* Conditions on a row `m` of sqlite_schema, in SQL that every release can run: it has a table's
- * note; the row is no view that drover has made for itself, which lists of tables leave out. */
+/* Conditions on a row `m` of sqlite_schema, in SQL that every release can run. MARKS_HAS_NOTE: the
+ * row has a table's note. MARKS_NO_OWN_VIEW: it is not one of drover's internal views, which lists
+ * of tables leave out. */
 #define MARKS_QUOTE "substr(m.sql,9+length(m.type),1)"
 #define MARKS_AFTER_NAME                                                          \
 	"ltrim(substr(m.sql,9+length(m.type)+iif(instr('`\"''['," MARKS_QUOTE     \

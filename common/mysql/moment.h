@@ -39,7 +39,8 @@ int moment_micro_of_number(double number);
 bool moment_read_any(struct slice text, struct moment *ret);
 
 /* The readers above keep the results of release 0.3.0, on which logged statements and stored values
- * depend. Stored SQL has these numbers. */
+ * depend. moment_read_by() takes a set of the following rules instead. Their numbers appear in
+ * stored SQL. */
 enum moment_rule {
 	/* A part has any number of digits, any sign can precede the hour, and an invalid date with
 	 * a time is not a time either. */
@@ -49,7 +50,8 @@ enum moment_rule {
 	/* For comparisons every month has 31 days: programs end their ranges with 2024-04-31. */
 	MOMENT_BOUND = 8,
 	MOMENT_NUMBER = 16, /* the string is a number without an exponent */
-	MOMENT_WHOLE = 32,  /* a date has no MOMENT_SUFFIX_SIGNIFICANT; from feature level 5 on */
+	/* Reject a date that a MOMENT_SUFFIX_SIGNIFICANT follows; from feature level 5 on. */
+	MOMENT_WHOLE = 32,
 };
 bool moment_read_by(struct slice text, unsigned rules, struct moment *ret);
 /* Would the readers above give another result? */

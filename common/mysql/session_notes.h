@@ -12,7 +12,9 @@
 
 #include "common/buf.h"
 
-/* The setting, and the frame of a register, that list what a statement changes itself. */
+/* The name of the list of changes that a statement makes itself, not through foreign keys
+ * (agent/planner/rules/cascade.h). A client's statement has the list in the setting of this name; a
+ * trigger's statement has it in a register of my_local() under this name. */
 #define SESSION_NOTES_DIRECT "direct"
 
 /* Adds a pair to a list. */

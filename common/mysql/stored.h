@@ -62,12 +62,19 @@ int stored_error(struct stored_fault fault, struct value in, struct slice column
 unsigned stored_warning(struct stored_fault fault, struct value in, struct slice column,
 			uint64_t row, char *ret_text, size_t size);
 
-/* A column as SQL functions are told of it: my_type_print's text, and behind it `ci` for an ENUM or
- * SET that ignores case, `even` if a real is a double, whose halves round to even, `exact` unless
- * the type is legacy, `required` for NOT NULL, `ignore` if values are cut, not refused, `alone` if
- * NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `again` for stored_again,
- * `revised`, `corrected`, `collate 8` for a collation whose character set lacks characters,
- * `validated` and `srid 0` for a geometry. */
+/* A column's description, which SQL functions take as a string: my_type_print's text, followed by
+ * any of these words:
+ *   ci                  an ENUM or SET ignores case
+ *   even                a real value is a DOUBLE, so halves are rounded to even
+ *   exact               the type is not legacy
+ *   required            NOT NULL
+ *   ignore              values that do not fit are adjusted instead of refused
+ *   alone               NULL is refused in spite of `ignore`, as in a single-row INSERT
+ *   nozero, nozeroin    STORED_NO_ZERO_DATE, STORED_NO_ZERO_IN_DATE
+ *   again               convert with stored_again()
+ *   revised, corrected  these flags of struct my_type are set
+ *   collate 8           the collation, if its character set lacks some characters
+ *   validated, srid 0   these fields of a geometry's struct my_type */
 struct stored_column {
 	struct my_type type;
 	bool required, ignores, alone, even, again;

@@ -57,7 +57,9 @@ struct change_line {
 	/* With whole rows, record_whole_n() values each, or NULL if there is no such row. Otherwise
 	 * both are NULL. */
 	const struct value *before, *after;
-	uint64_t tx, n;	      /* 0: no change */
+	/* The numbers of the transaction and of the change in their entry, from 1; 0: the line
+	 * reports no change. */
+	uint64_t tx, n;
 	uint32_t part, parts; /* of a transaction in several entries, from 1; else 0 */
 	bool last;	      /* the last reported change of its transaction */
 	bool final;	      /* the last reported change of its entry */

@@ -6,8 +6,8 @@
  *
  * With "fold":N, N or more matching rows of one transaction, table and operation are reported as
  * the first of them, with their number in "rows". "rows":N does the same and leaves out smaller
- * sets. A transaction in several entries is then folded in each, whatever the number and the limit,
- * and the caller adds them up.
+ * sets. With either, a transaction that spans several entries gets such a line for each entry,
+ * regardless of N and of "limit", and the caller adds up their "rows".
  *
  * A TRUNCATE, a rebuild, and the deletion of a database's row in group 0 have a "statement" too.
  * The first has "rows" if they were counted, and the last the database's name in "dropped".

@@ -23,7 +23,9 @@ struct change_terms {
 	/* The newest first: {"namespace_id","namespace","from","to"}, and the change's "seq", "tx"
 	 * and "n". */
 	const json_t *renames;
-	uint64_t rows; /* here it only excludes schema changes other than DROP and TRUNCATE */
+	/* The query's "rows" (change_finder.h). If it is not 0, the only schema changes that match
+	 * are DROP and TRUNCATE. Rows are not counted here. */
+	uint64_t rows;
 };
 
 struct change_terms change_match_terms(const json_t *query);

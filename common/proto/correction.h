@@ -12,9 +12,11 @@
 #define CONFLICT_NUMBER_MAX 100 /* bytes */
 
 struct conflict_correction {
-	uint64_t first_line, last_line; /* 0: there is no WHERE */
-	struct slice table, column;	/* the table may be empty */
-	bool is_number; /* the value is the text of a number that is not an integer */
+	/* The conflict's rows that WHERE selects, by their `line` in system.conflicts; 0: there is
+	 * no WHERE. */
+	uint64_t first_line, last_line;
+	struct slice table, column; /* the table may be empty */
+	bool is_number;		    /* the value is the text of a number that is not an integer */
 	struct value value;
 };
 

@@ -17,7 +17,9 @@ enum sql_kind {
 };
 
 enum sql_trait {
-	TRAIT_RESOLVED = 1, /* it names no namespace and no hidden table */
+	/* Its names need no rewriting, and no check for hidden ones such as other sessions'
+	 * temporary tables. */
+	TRAIT_RESOLVED = 1,
 	/* These three complete `access`. */
 	TRAIT_TIMED = 2,	/* it reads the clock */
 	TRAIT_SKIPS_LOCKED = 4, /* SKIP LOCKED */

@@ -77,7 +77,7 @@ enum fault_type {
 	FAULT_READ,
 	FAULT_TRANSFER,
 	FAULT_SNAPSHOT,
-	FAULT_TERMS,
+	FAULT_TERMS, /* requests for a peer's current Raft terms, and the responses */
 	FAULT_PING,
 	FAULT_STREAM, /* to read replicas and from them */
 	FAULT_TYPES

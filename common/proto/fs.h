@@ -141,9 +141,10 @@ enum fs_verb {
 	 * left of large files. Call it at least every FS_SILENCE_MS / 2: after a longer gap, in
 	 * which no heartbeat could arrive, the sessions' timeouts restart. */
 	FS_EXPIRE = 128,
-	FS_COPY,   /* data: fs_copy, for each a change of who holds which chunk; number: how many
-		      were made. FS_SPARE: a copy is only given up if as many others are good as the
-		      file system wants */
+	/* data: fs_copy, for each a change of who holds which chunk; number: how many were made.
+	 * FS_SPARE: a copy is marked as bad or removed only if the other nodes have at least
+	 * fs_info.copies good ones. */
+	FS_COPY,
 	FS_FORGET, /* data: ids of chunks without any copy left */
 	/* Level 3. data: a piece that describes a new chunk of `session`, then the pieces of file
 	   `ino` whose bytes it holds, in order. Those that are unchanged now refer to the new

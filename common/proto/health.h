@@ -36,7 +36,7 @@ struct health_members {
 struct health_response {
 	char rpc[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX]; /* as the node knows them; "": off */
 	bool starting, stopping;
-	bool failing;	/* a problem such as a full disk stops it */
+	bool failing;	/* a problem such as a full disk keeps the node from serving */
 	bool disk_hung; /* statements that it has begun will not end */
 	bool needs_tls; /* for MySQL clients on other machines */
 	uint8_t print[HEALTH_PRINT_BYTES];

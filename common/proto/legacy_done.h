@@ -18,7 +18,8 @@
  * `sqlite_id` is sqlite3_last_insert_rowid(), which was 0 before the statement. */
 int64_t legacy_done_pack(const struct sql_effects *x, int64_t sqlite_id, uint32_t flags);
 /* The reverse, as far as it is possible: all affected rows count as inserted, or all as changed.
- * `flags` are the request's. `is_given`: take an id for the argument of LAST_INSERT_ID(). */
+ * `flags` are the request's. `is_given`: the id in the result is the argument of
+ * LAST_INSERT_ID(). */
 struct sql_effects legacy_done_unpack(const struct sql_result *done, uint32_t flags, bool is_given);
 
 /* The result of a fence (agent/store/fence.h). */

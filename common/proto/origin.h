@@ -19,7 +19,9 @@
 
 enum origin_flag {
 	ORIGIN_CHECKS_FOREIGN_KEYS = 1,
-	ORIGIN_FILLS = 2, /* the request's rows are not an effect of `sql` */
+	/* Repeating `sql` does not produce the rows that the request writes, as in CREATE TABLE …
+	 * SELECT, so they must be exported too. */
+	ORIGIN_FILLS = 2,
 };
 
 struct origin {

@@ -1,8 +1,8 @@
 /* The request that looks up the outcome of another, under the same client and sequence.
  *
- * If the other was executed, the store returns its original response. Otherwise the lookup takes
- * its place, so that it never will be: it changes nothing, but is a log entry, whose response the
- * store remembers.
+ * If the original request was executed, the store returns its response. Otherwise the lookup uses
+ * up that client and sequence, so that the original can never be executed. The lookup changes no
+ * data, but it is a log entry, and the store remembers its response.
  *
  * Threads: pure.
  */

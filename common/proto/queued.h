@@ -27,7 +27,9 @@ enum queued_flag {
 	QUEUED_FORWARDED = 1,	 /* it was sent to the leader before, and may have been executed */
 	QUEUED_ANONYMOUS = 2,	 /* its user has no account */
 	QUEUED_TABLE_GRANTS = 4, /* set by queued_put() */
-	QUEUED_DOUBTFUL = 8,	 /* recovered without the id of its queue, so it is only listed */
+	/* It was recovered without the id of its queue and may have been merged before, so it is
+	 * listed as a conflict instead of being applied. */
+	QUEUED_DOUBTFUL = 8,
 };
 
 struct queued {

@@ -56,16 +56,18 @@ enum relay_kind {
 	RELAY_RELEASE, /* only without RELAY_PINNED and RELAY_IN_TRANSACTION */
 	/* From the node. */
 	RELAY_READY,
-	RELAY_DONE,	   /* the items now reflect all of the client's packets */
-	RELAY_MORE,	   /* a login goes on with the client's next packet */
-	RELAY_FILE,	   /* the client sends a file: packets up to an empty one */
-	RELAY_NOTICE,	   /* the node goes on only when the proxy has these items */
-	RELAY_RENEWAL,	   /* of an idle session's ticket */
+	RELAY_DONE,   /* the items now reflect all of the client's packets */
+	RELAY_MORE,   /* a login goes on with the client's next packet */
+	RELAY_FILE,   /* the client sends a file: packets up to an empty one */
+	RELAY_NOTICE, /* the node goes on only when the proxy has these items */
+	/* For an idle session: a new ticket, the item that lets it resume without a password
+	 * (agent/mysql/wire/ticket.h), or a change of `replay`. */
+	RELAY_RENEWAL,
 	RELAY_CLOSED,	   /* the session has ended, and must not be resumed */
 	RELAY_UNAVAILABLE, /* the session must go on with another connection */
 	/* From the proxy, only to a node that has reported RELAY_REPLAY_LOST. */
 	RELAY_REWIND,	/* restore these items: the whole state at an earlier DONE */
-	RELAY_VALUES,	/* of the next command */
+	RELAY_VALUES,	/* the `values` that a node reported for the next command */
 	RELAY_REPLAYED, /* every response was the same */
 };
 
@@ -112,7 +114,7 @@ struct relay_message {
 	uint8_t group;		/* DONE: of the session's database; 0: none */
 	uint32_t connection;	/* OPEN, RESUME: the client's connection id */
 	struct slice text;	/* OPEN, RESUME: the client's address; else a reason for the log */
-	struct slice positions; /* that the receiver may not have yet */
+	struct slice positions; /* relay_position entries that the receiver may lack */
 	enum relay_replay replay; /* DONE, RENEWAL; VALUES: RELAY_REPLAY_KEEP */
 	struct slice values;	  /* with RELAY_REPLAY_KEEP: sealed by the node */
 	struct slice items;	  /* RESUME: all, by rising key; else those that have changed */

@@ -42,9 +42,10 @@ enum sql_flag {
 	SQL_NO_FOREIGN_KEYS = 8, /* foreign keys are neither checked nor cascaded: for restoring */
 	SQL_DEFINE = 16, /* definitions, which each node carries out itself: for the statements that
 			    agent/store/run/define.h lists */
-	SQL_SCHEMA = 32, /* refuse with ERR_OUTDATED, before anything is done, if there are newer
-			    definitions than those of entry `schema`; a statement on rows that was
-			    resolved with these names no namespace */
+	/* Refuse with ERR_OUTDATED, before anything is done, if there are newer definitions than
+	 * those of entry `schema`. Unless SQL_DEFINE is set too, the statements contain no
+	 * namespace names. */
+	SQL_SCHEMA = 32,
 };
 
 /* More flags, for counting changes as MySQL does. An INSERT counts 2 for a row that it updates (ON
@@ -148,7 +149,7 @@ struct sql_request {
 	uint64_t sequence;   /* from 1 */
 	uint64_t min_index;  /* SESSION: the namespace's group must have applied this */
 	enum sql_step step;
-	uint64_t transaction; /* not ALONE: its number, from 1 */
+	uint64_t transaction; /* of a step: the transaction's number, from 1 */
 	uint64_t schema;      /* only with SQL_SCHEMA */
 	/* With SQL_SCHEMA: the id of the namespace that `schema` refers to, or 0. A later one of
 	 * the same name may be in another group. The client's node sets it, and sends it from level
@@ -251,7 +252,8 @@ struct sql_answer {
 			       next min_index */
 	uint32_t leader_id; /* NOT_LEADER: the leader's id, 0: not known */
 	struct slice leader_rpc; /* NOT_LEADER: its "host:port", or empty */
-	/* Time spent waiting for locks. Agents before 0.3.0 and their clients can decode only 0. */
+	/* Time spent waiting for locks. Agents before 0.3.0 and their clients cannot decode a
+	 * response in which it is not 0. */
 	uint64_t lock_wait_us;
 	bool queued; /* the write is durable only at this replica; only after SQL_OFFLINE */
 	/* Only after reports_ids, also for a failure: the AUTO_INCREMENT numbers that the step has

@@ -247,12 +247,16 @@ enum ast_flag {
 	AST_F_QUOTED = 1 << 10,
 	AST_F_LOCAL = 1 << 11,
 	/* From here on, bits mean one thing in each kind of node. */
-	AST_F_LIFTED = 1 << 12,	      /* PARAM: it was a literal (agent/planner/expr/lift.h) */
-	AST_F_ARRAY = 1 << 12,	      /* CAST(x AS type ARRAY) */
-	AST_F_LIVE = 1 << 23,	      /* CALL, TABLE: agent/planner/dml/live.h */
-	AST_F_VARIES = 1 << 15,	      /* CALL: of a stored function, which must not be repeated */
-	AST_F_OUT = 1 << 15,	      /* COLUMN: it is the argument for an OUT parameter */
-	AST_F_NOT_OF_ROW = 1 << 20,   /* COLUMN: a view hides the written row's column */
+	AST_F_LIFTED = 1 << 12, /* PARAM: it was a literal (agent/planner/expr/lift.h) */
+	AST_F_ARRAY = 1 << 12,	/* CAST(x AS type ARRAY) */
+	/* CALL, TABLE: it calls a stored function that reads the table being written
+	 * (agent/planner/dml/live.h). */
+	AST_F_LIVE = 1 << 23,
+	AST_F_VARIES = 1 << 15, /* CALL: of a stored function, which must not be repeated */
+	AST_F_OUT = 1 << 15,	/* COLUMN: it is the argument for an OUT parameter */
+	/* COLUMN, in an INSERT into a view: it does not mean the underlying table's column of that
+	 * name. */
+	AST_F_NOT_OF_ROW = 1 << 20,
 	AST_F_EXPANSION = 1 << 12,    /* MATCH: WITH QUERY EXPANSION */
 	AST_F_IGNORE_NULLS = 1 << 12, /* OVER */
 	AST_F_RECURSIVE = 1 << 12,    /* WITH */
@@ -271,7 +275,7 @@ enum ast_flag {
 	AST_F_NOT_ENFORCED = 1 << 12, /* CHECK */
 	AST_F_KEY_NAME = 1 << 12,     /* FOREIGN: the name follows FOREIGN KEY */
 	AST_F_COMPAT = 1 << 14,	      /* CREATE_TABLE, ALTER_TABLE: under mysql_compat */
-	AST_F_STORED = 1 << 15,	      /* CREATE_TABLE: it is a table's note */
+	AST_F_STORED = 1 << 15,	      /* CREATE_TABLE: it is a stored definition */
 	AST_F_LINEAR = 1 << 12,	      /* PARTITIONED */
 	AST_F_COLUMNS = 1 << 13,      /* PARTITIONED BY RANGE COLUMNS */
 	AST_F_ORDINALITY = 1 << 12,   /* FIELD */

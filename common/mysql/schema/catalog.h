@@ -60,9 +60,10 @@ struct catalog {
 	uint16_t collation;		  /* of tables that are made without one */
 	bool has_collation;		  /* the database has stored it */
 	bool reads_user, reads_variables; /* a trigger has USER() or the like; or @a */
-	/* Triggers need to tell direct changes from cascaded ones, and can (rules/cascade.h). */
+	/* Some trigger must distinguish a statement's own changes from those that foreign keys
+	 * cascade, and all triggers support that (agent/planner/rules/cascade.h). */
 	bool tells_cascades;
-	unsigned user_shards; /* how many the database has; its owner sets this */
+	unsigned user_shards; /* how many the database has; set by the caller */
 	bool partial;	      /* an agent before 0.3.0 truncated the result */
 	/* The planning session's temporary tables (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;

@@ -89,7 +89,8 @@ void draft_read_now(struct table_draft *d, const struct ast *x, struct my_column
 /* Gives a part the length that its column's type allows or needs. */
 void draft_fit_part(struct table_draft *d, struct my_key *key, struct my_part *part);
 void draft_read_key(struct table_draft *d, const struct ast *key);
-/* A column keeps one check without a name. Its others become checks of the table. */
+/* Whether this CHECK stays with its column. A column keeps at most one check, normally one without
+ * a name. Its others become checks of the table. */
 bool draft_is_own_check(const struct table_draft *d, const struct ast *def,
 			const struct ast *option);
 /* PRIMARY KEY, UNIQUE, REFERENCES and the like in a column definition. */
@@ -103,7 +104,8 @@ void draft_read_option(struct table_draft *d, const struct ast *option);
 /* --- draft_partition.c --- */
 /* Keeps PARTITION BY for dumps, if MySQL would take it with the table's columns and keys. */
 void draft_read_partitions(struct table_draft *d, const struct ast *by);
-/* Follows ALTER TABLE. An action that rearranges partitions removes the clause. */
+/* Updates the kept PARTITION BY clause for an ALTER TABLE. An action that rearranges partitions
+ * removes the clause. */
 void draft_alter_partitions(struct table_draft *d, const struct ast *alter);
 
 #endif

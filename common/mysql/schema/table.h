@@ -70,7 +70,7 @@ static inline bool my_column_is_loose(const struct my_column *c)
 enum my_key_kind { MY_PRIMARY, MY_UNIQUE, MY_KEY, MY_FULLTEXT, MY_SPATIAL };
 
 struct my_part {
-	uint32_t column;	 /* its place; UINT32_MAX: an expression */
+	uint32_t column;	 /* its position in the table; UINT32_MAX: an expression */
 	uint32_t length;	 /* characters of the column that count; 0: all */
 	struct slice expression; /* MySQL's text */
 	bool desc;
@@ -134,10 +134,12 @@ struct my_table {
 	struct slice partitions;     /* "PARTITION BY …", which has no effect */
 	bool partitions_by_columns;  /* RANGE COLUMNS or LIST COLUMNS */
 	bool lists_partitions;	     /* it ends with their list */
-	bool legacy;	/* format 1, or no definition of ours; set it with my_table_set_legacy */
-	bool revised;	/* it has generated columns or checks, for which emit_is_revised() holds */
-	bool corrected; /* and also emit_may_correct() */
-	bool is_view;	/* then it has a name and columns only */
+	bool legacy; /* format 1, or no definition of ours; set it with my_table_set_legacy */
+	/* It has generated columns or checks, and they were translated with the corrections of
+	 * results that release 0.3.0 got wrong (emit_is_revised()). */
+	bool revised;
+	bool corrected;		      /* likewise for release 0.4.0 (emit_may_correct()) */
+	bool is_view;		      /* then it has a name and columns only */
 	struct attributes attributes; /* of a view */
 };
 

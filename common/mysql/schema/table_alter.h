@@ -12,7 +12,8 @@ bool alter_has(const struct table_draft *d, uint32_t column); /* it has not been
 void alter_drop(struct table_draft *d, const struct ast *drop);
 /* A KEY, FOREIGN or CHECK; `flags`: of the statement around it. */
 void alter_add_key(struct table_draft *d, const struct ast *x, unsigned flags);
-/* RENAME KEY, ALTER KEY, ALTER CHECK; and the old keys follow what became of their columns. */
+/* Adjusts the existing keys to the changes of their columns, and applies RENAME KEY, ALTER KEY and
+ * ALTER CHECK. */
 void alter_keys(struct table_draft *d, const struct ast *alter);
 /* Each foreign key still needs a key that begins with its columns. */
 void alter_check_foreigns(struct table_draft *d);
