@@ -34,9 +34,9 @@
 
 /* The methods of an agent. Bodies: drover-formats(7). "JSON" answers are UTF-8 JSON text. */
 enum rpc_method {
-	RPC_SQL = 1,	/* sql_request -> sql_answer (status travels inside the answer) */
-	RPC_STATUS = 2, /* -> JSON, one element of `drover status -o json`'s nodes */
-	RPC_WAL = 3,	/* varint group, from, n, max bytes, wait_ms -> entries of the log */
+	RPC_SQL = 1,	    /* sql_request -> sql_answer (status travels inside the answer) */
+	RPC_STATUS = 2,	    /* -> JSON, one element of `drover status -o json`'s nodes */
+	RPC_WAL = 3,	    /* varint group, from, n, max bytes, wait_ms -> entries of the log */
 	RPC_BARRIER = 4,    /* varint group -> varint index: a MARK entry, committed */
 	RPC_DIGEST = 5,	    /* varint group, index, wait_ms -> JSON {"namespaces":{"main":"hex"}} */
 	RPC_TRANSFER = 6,   /* varint group, target (0: any) */
@@ -100,7 +100,8 @@ const struct link_identity *rpc_call_peer(const struct rpc_call *c);
 int64_t rpc_call_left_ms(const struct rpc_call *c); /* <= 0: the deadline has passed */
 /* Becomes true when the requester has disconnected or cancelled. Valid until rpc_reply. */
 const atomic_bool *rpc_call_ended(const struct rpc_call *c);
-/* Valid until rpc_reply, unless it is held. */
+/* Tracks whether the requester is still connected (presence.h). The result is valid until
+ * rpc_reply, or longer if the caller keeps it with presence_hold. */
 struct presence *rpc_call_presence(const struct rpc_call *c);
 /* Reports whether the request is being executed or waits for something. While it is, the requester
  * need not try another node. */

@@ -36,7 +36,9 @@ struct cluster_view {
 	struct cluster_node nodes[CONF_NODES_MAX]; /* in the order of conf, without removed nodes */
 	/* Set by cluster_judge: */
 	enum health health;
-	bool serves_well; /* healthy, or degraded only by what node_is_impaired leaves out */
+	/* The cluster is healthy, or is degraded only by problems that waiting does not end, such
+	 * as a failing backup (node_is_impaired in problems.h lists them). */
+	bool serves_well;
 	char verdict[600];
 };
 

@@ -15,7 +15,9 @@ struct half_added {
 	struct conf_node node;	   /* as cluster.ini is to have it */
 	char files[CONF_PATH_MAX]; /* the directory on this machine where its files are made */
 	bool was_there;		   /* the directory existed before, perhaps with other files */
-	/* What has to be undone: */
+	/* The steps that were begun, and have to be undone: `made` its files on this machine,
+	 * `sent` them to its host, `noted` it in cluster.ini, `announced` it to the cluster as a
+	 * member. */
 	bool made, sent, noted, announced;
 };
 

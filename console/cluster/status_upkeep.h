@@ -1,5 +1,6 @@
 /* The lines of `drover status` about the last comparison of data, certificates, disk space and
- * SQLite. Each is left out if no node reports its figures, and the last unless versions differ.
+ * SQLite. Each is left out if no node reports its figures, and the line about SQLite is shown only
+ * if the nodes' versions differ.
  *
  * Threads: no state.
  */

@@ -2,8 +2,9 @@
  *
  * A chunk goes to as many nodes at once as the file system has copies, distinct ones, chosen by
  * free space, and first of all to one on this machine. If a node does not take it, another one gets
- * it. Only after all copies are on disks may FS_WRITE name the chunk. Chunks that were stored and
- * will not be named go to content_give_up, or they stay until the session ends.
+ * it. Only after all copies are on disks may FS_WRITE name the chunk, i.e. make a file refer to it.
+ * Chunks that were stored and will not be named go to content_give_up, or they stay until the
+ * session ends.
  *
  * A read asks one node that has a copy; when it does not answer within CONTENT_PATIENCE_MS, or its
  * copy is damaged or gone, the next one too. Every byte is checked against its checksum here, and a

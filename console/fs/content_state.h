@@ -47,7 +47,7 @@ struct content_job {
 			      content.nodes, as in the other sets */
 	uint64_t among;	   /* loads: nodes that have a copy */
 	uint64_t placed;   /* stores: nodes that have a copy, or are getting one */
-	uint64_t tried;	   /* in this round */
+	uint64_t tried;	   /* nodes that were asked in this round, i.e. this pass over the nodes */
 	uint64_t barred;   /* will not be asked again */
 	bool knows_where;  /* the cluster was asked in this round which nodes have copies now */
 	bool unused;	   /* the cluster has said that no file refers to the chunk any more */
@@ -114,7 +114,7 @@ void content_job_unref(struct content_job *job);
 /* A node's answer; `bytes` are those that were asked for. */
 void content_job_answer(struct content_job *job, unsigned node, int status, struct slice bytes,
 			const struct err *why);
-/* The same from the metadata. */
+/* The same for the cluster's response with bytes that are stored in the metadata. */
 void content_job_inline(struct content_job *job, int status, struct slice bytes,
 			const struct err *why);
 /* Which nodes have copies now. */

@@ -26,7 +26,7 @@
 #include <jansson.h>
 
 struct drain_progress {
-	bool answers;		     /* the node does; otherwise its chunks are only checked */
+	bool answers;		     /* the node responds; otherwise its chunks are only checked */
 	uint64_t chunks, all_chunks; /* dealt with; found on the node */
 	uint64_t copied_bytes;
 };

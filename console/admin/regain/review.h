@@ -10,7 +10,8 @@
 #include "console/cli/command.h"
 
 /* Writes keys/backup.key and the cluster files of users with keys, unless they exist. Lists users.
- * `first`: the directory is new, so the backup key is also recorded as lost. */
+ * `first`: the administrator's directory is new. The backup key is then also copied to
+ * KEYS_LOST_BACKUP_KEY, to record that the lost directory contained it. */
 int review_cluster(struct cli *cli, bool first, struct err *e);
 /* Lists the keys that each host's sshd accepts, as far as the login can read them. */
 int review_ssh_keys(const struct host_survey *s, struct err *e);

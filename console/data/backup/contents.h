@@ -38,8 +38,8 @@ int contents_save(struct contents *c, struct err *e);
 /* Changes nothing, and contacts the cluster only if the directory lacks a chunk. */
 int contents_check(struct contents *c, struct err *e);
 /* Puts the chunks on the nodes. The target namespace must have the table fs_super but not yet the
- * view fs_volume, which suspends garbage collection. Afterwards, temporary tables fs_super and
- * fs_chunk hide those of `db`, and have the rows to restore. */
+ * view fs_volume; garbage collection is suspended in that state. Afterwards, temporary tables
+ * fs_super and fs_chunk hide those of `db`, and have the rows to restore. */
 int contents_store(struct contents *c, struct err *e);
 /* Checks that the stored chunks are still there: a collection may have been under way already. */
 int contents_confirm(const struct contents *c, struct err *e);

@@ -52,22 +52,26 @@ struct copy_rows_reference {
 
 struct copy_rows_table {
 	char *name, *file_name;
-	int64_t id; /* that both sides have; 0: its columns are matched by name */
+	/* Its permanent id, if that is the same in the file and in the namespace. 0: its columns
+	 * are matched by name. */
+	int64_t id;
 	bool is_gone;
-	bool is_uncertain;	   /* they are matched by name, and the two lists differ */
+	/* Columns are matched by name, and the file and the namespace list different ones. */
+	bool is_uncertain;
 	struct texts columns;	   /* columns that both sides have, without generated ones */
 	struct texts file_columns; /* the same, as the file calls them */
 	size_t *keys;		   /* positions in columns; none: whole rows are compared */
 	size_t keys_n;
 	struct texts added;   /* only the namespace has them: rows get their default */
 	struct texts dropped; /* columns that only the file has: their values are left out */
-	/* The table's changes since the file was made, as byte strings, and their conversion, whose
-	 * first slots are file_columns. */
+	/* The table's schema changes since the file was made, each encoded by wire_bytes(), and the
+	 * conversion that repeats them on the file's rows. Its first columns (slots) are
+	 * file_columns. */
 	struct buf changes;
 	struct leader_conversion conversion;
-	bool has_unknown_changes; /* it may have been altered in ways that are not among those */
-	struct retype *retype;	  /* only if its history is not known and a type has changed */
-	struct copy_rows_rules *rules;	      /* NULL if is_gone was set */
+	bool has_unknown_changes;      /* it may have been altered in ways that `changes` lacks */
+	struct retype *retype;	       /* only if its history is not known and a type has changed */
+	struct copy_rows_rules *rules; /* NULL if is_gone was set */
 	struct texts triggers, trigger_names; /* those that do not run by default */
 	struct texts indexing; /* names of those that also write to a virtual table */
 	struct texts makes;    /* if is_gone: statements that create the table and its indexes */

@@ -16,14 +16,17 @@
 struct copy_rows_rules {
 	struct ast_memory memory;
 	struct my_table old, now; /* in the file and in the namespace; empty: not MySQL's */
-	char obstacle[200];	  /* a new rule that the rows cannot be held to; empty: none */
+	/* Describes a rule that is newer than the file and that the copy cannot enforce; empty:
+	 * none. */
+	char obstacle[200];
 	/* Rows are overwritten without the trigger for ON UPDATE CURRENT_TIMESTAMP, which is also
 	 * the one that computes an updated row's generated columns. */
 	bool keeps_timestamps;
 };
 
-/* copy_rows_rules.c. The table's CREATE TABLE statements, and its columns to which SQLite gives no
- * default. Removes those generated columns from t whose values in the file may be outdated. */
+/* copy_rows_rules.c. old_sql and new_sql are the table's CREATE TABLE in the file and in the
+ * namespace; without_default lists its columns to which SQLite gives no default. Removes those
+ * generated columns from t whose values in the file may be outdated. */
 int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_options *o,
 			struct copy_rows_table *t, const char *old_sql, const char *new_sql,
 			const struct texts *without_default, struct err *e);
@@ -31,8 +34,8 @@ void copy_rows_rules_free(struct copy_rows_rules *r);
 /* The position of a MySQL name in a list of columns, or t->n. */
 size_t copy_rows_rules_find(const struct texts *t, struct slice name);
 
-/* copy_rows_rules_unique.c: the values that a table's rows have in such keys, in a temporary file.
- * Rows that others write afterwards are not seen. */
+/* copy_rows_rules_unique.c: the values that a table's rows have in unique keys that ignore accents
+ * and case, in a temporary file. Rows that others write afterwards are not seen. */
 struct unique_values;
 
 /* *ret_values is NULL if the table has no such key. */

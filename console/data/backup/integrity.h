@@ -14,9 +14,8 @@
 /* pragma: "integrity_check" or "quick_check". ERR_CORRUPT: the message is `what` followed by
  * SQLite's finding. Values that violate a CHECK or their column's type are not damage, since SQL
  * can produce them, but count towards SQLite's limit of 100 findings. Pages are checked before
- * rows. Nor are the entries of indexes that depend on SQLite's version
- * (common/sqlite/sql_derived.h), which another version may have built and every restore rebuilds.
- */
+ * rows. Wrong entries in indexes that depend on SQLite's version (common/sqlite/sql_derived.h) are
+ * not damage either: another version may have built them, and every restore rebuilds them. */
 int integrity_check(sqlite3 *db, const char *pragma, const char *what, struct err *e);
 
 /* ERR_REFUSED: a row refers to one that does not exist, or a foreign key to columns that are not

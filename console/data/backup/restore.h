@@ -44,10 +44,11 @@ struct restore_result {
 /* Foreign keys are not checked. ERR_CORRUPT: the restored data differ from the file. */
 int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_options *o,
 		 struct restore_result *ret_result, struct err *e);
-/* Lets the replicas' queues merge into the namespace, by a row in MERGE_RESTORES. It is part of
- * restore_fill(); call it for a file that was installed. */
+/* Allows the replicas' queued offline writes to be merged into the namespace, by adding a row to
+ * the table MERGE_RESTORES. It is part of restore_fill(); call it for a file that was installed. */
 int restore_admit_queues(const struct restore_options *o, struct err *e);
-/* Whether the file may contain merged writes of which it has no record. */
+/* Whether the file may contain merged offline writes, but lacks the table MERGE_POSITIONS that
+ * records which ones. */
 bool restore_lacks_positions(sqlite3 *db);
 /* ERR_REFUSED: the file is a copy of a namespace whose restore had not finished. */
 int restore_check_finished(sqlite3 *db, struct err *e);

@@ -24,7 +24,8 @@ int target_look(struct client *c, const char *namespace, struct restore_target *
 /* Prints a warning if the cluster has suspended indexes (common/mysql/marks.h), or if it cannot
  * be asked. */
 void target_warn_suspended(struct client *c, const char *namespace);
-/* Its USER_SHARDS, or those of its parent; it must exist. */
+/* Counts the user shards of the namespace, or of its parent if it is a user shard itself. The
+ * namespace must exist. */
 int target_user_shards(const struct restore_target *t, unsigned *ret_n, struct err *e);
 /* Drops the namespace. `main` and user shards cannot be dropped, so their objects are dropped
  * instead. */

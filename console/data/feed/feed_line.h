@@ -27,16 +27,17 @@ struct feed_line {
 	uint32_t group;
 	const char *cluster_id; /* START; NULL: unknown */
 	uint64_t incarnation;	/* START, POSITION; 0: unknown */
-	uint64_t tx, n;		/* changes */
-	uint64_t part, parts;	/* of a transaction in several entries, from 1; else 0 */
+	/* Of a change: the numbers of its transaction and of the change in the entry, from 1. */
+	uint64_t tx, n;
+	uint64_t part, parts; /* of a transaction in several entries, from 1; else 0 */
 	bool last;
 	uint64_t time_us; /* 0: unknown */
 	const char *namespace;
 	uint64_t namespace_id; /* 0: unknown */
 	const char *table;
 	struct slice sql; /* DDL */
-	/* Objects. `after` has only the columns that were written, even if the line has whole rows,
-	 * and is JSON's null or NULL if there is none. */
+	/* JSON objects: the row's key, and its new values. `after` has only the columns that were
+	 * written, even if the line has whole rows, and is JSON's null or NULL if there is none. */
 	const json_t *key, *after;
 	json_t *document; /* owns everything above */
 };

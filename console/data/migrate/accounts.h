@@ -24,8 +24,8 @@ int accounts_copy(const struct migration *m, json_t **ret_accounts, struct err *
 /* The same report, without changing anything. */
 int accounts_preview(const struct migration *m, json_t **ret_accounts, struct err *e);
 
-/* A trial cluster has no TLS. Its root needs no password until it has an account, so root is not
- * copied to it. */
+/* A trial cluster has no TLS. There, root can log in locally without a password until an account
+ * named root is created, so root is not copied to it. */
 static inline bool accounts_is_trial(const struct side *cluster)
 {
 	return !conf_tls_on(&cluster->cli->conf->tls);

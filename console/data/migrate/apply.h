@@ -1,4 +1,5 @@
-/* Applies a source's changes to the target, from the bookmarks on. The caller holds the claim.
+/* Applies a source's changes to the target, from the positions that the target has stored (its
+ * bookmarks, bookmark.h). The caller holds the right to write to the target (claim.h).
  *
  * Every commit in the target moves a bookmark. After any error the applier can only be closed, and
  * a new one neither loses nor repeats anything. ERR_REFUSED: a change cannot be applied; the

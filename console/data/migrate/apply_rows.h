@@ -21,13 +21,15 @@ struct destination {
 	/* Equal to `stored`, or later if only transactions of other databases followed. */
 	struct applied_position applied;
 	uint64_t stored_ms;
-	bool lax, checks_foreign_keys; /* of the session */
+	/* The session's current settings. `lax`: its sql_mode is REMOTE_LAX_MODE, which is not
+	 * strict. */
+	bool lax, checks_foreign_keys;
 };
 
 /* Connects and reads the bookmark. The caller closes d->remote, also after a failure. */
 int destination_open(struct destination *d, const struct migration *m, size_t database,
 		     struct err *e);
-/* Stores d->applied. ERR_CONFLICT: another command has the claim. */
+/* Stores d->applied. ERR_CONFLICT: another command has the right to write (claim.h). */
 int destination_store(struct destination *d, struct err *e);
 
 struct row_queue {
@@ -40,7 +42,8 @@ struct row_queue {
 
 void row_queue_init(struct row_queue *q);
 void row_queue_done(struct row_queue *q);
-/* Takes a row, a savepoint or a commit. `part` is applied.parts after a row. */
+/* Queues a row, a savepoint or a commit. For a row, `part` is its number among its transaction's
+ * changes to that database, from 1; it becomes applied.parts once the row is written. */
 int row_queue_add(struct row_queue *q, const struct source_change *c, uint64_t part, struct err *e);
 /* Undoes the open transaction back to a savepoint, or without a name all that is queued of it.
  * false: the queue has no such savepoint. */

@@ -15,9 +15,10 @@
 
 #include "console/data/migrate/apply_rows.h"
 
-/* Makes the change that follows d->applied, and counts it in the bookmark. */
+/* Makes the change that follows d->applied, and records in the bookmark that it is applied. */
 int apply_schema_change(struct destination *d, const struct source_change *c, struct err *e);
-/* Finishes a change that an interrupted run has counted. */
+/* Drops the marker table that may be left if a run was interrupted after it had recorded a change
+ * as applied. */
 int apply_schema_clean_up(struct destination *d, struct err *e);
 
 #endif

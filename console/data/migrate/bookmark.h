@@ -26,10 +26,11 @@ struct bookmark {
 	struct applied_position applied;
 	struct source_position verified; /* where both sides were last equal; all zero: nowhere */
 	struct source_position
-		verified_own;	       /* a server's own log at that time, if it is the target */
+		verified_own;	       /* a target server's position in its own log at that time */
 	struct source_position opened; /* the end of the target's own log at the cutover */
 	uint64_t round; /* counts the migrations of the database, in both directions */
-	/* Tokens of claim.h. */
+	/* Tokens (claim.h) of the commands that may write now, that wait to do so, and that copy or
+	 * follow the source. */
 	char owner[MIGRATION_TOKEN_SIZE], waiter[MIGRATION_TOKEN_SIZE],
 		follower[MIGRATION_TOKEN_SIZE];
 };
@@ -42,7 +43,8 @@ int bookmark_create(struct remote *r, const char *database, struct err *e);
 /* Stores all but the tokens. ERR_CONFLICT: `token` is not the owner's. */
 int bookmark_write(struct remote *r, const char *database, const char *token,
 		   const struct bookmark *b, struct err *e);
-/* Needs no claim, since a comparison ends long after the follower has gone on. */
+/* Stores `verified` and `verified_own`. The caller need not be the owner, because a run with
+ * --follow may resume applying changes long before a comparison ends. */
 int bookmark_set_verified(struct remote *r, const char *database, struct source_position at,
 			  struct source_position own, struct err *e);
 

@@ -59,8 +59,9 @@ struct source_change {
 
 /* Logs do not describe their columns fully, so the reader supplies the table as it was at this
  * place, or NULL if it does not need the values. This is called for each row. The relation must
- * stay valid until the next SOURCE_SCHEMA. The cluster's rows can only be counted if all of the
- * transaction's are described (feed/row_decoder.h). */
+ * stay valid until the next SOURCE_SCHEMA. If the source is the cluster, the number of rows that a
+ * transaction yields depends on their being decoded (feed/row_decoder.h), so a reader that counts
+ * them must supply a relation for all of them. */
 typedef int changes_describe(void *ctx, size_t database, const char *table,
 			     const struct relation **ret_relation, struct err *e);
 
@@ -79,8 +80,9 @@ struct changes_kind {
 	 * long as it takes. The source keeps serving. Closing the connection ends it. */
 	int (*snapshot)(const struct migration *m, struct remote *source, struct positions *ret_at,
 			struct err *e);
-	/* Makes the source log whole rows, and keep its log after *from; with NULL, no longer. Does
-	 * nothing for a server. Cheap enough to be called every few seconds. */
+	/* Makes the source log whole rows, and keep its log after *from; with `from` NULL, it stops
+	 * keeping the log. Does nothing for a server. Cheap enough to be called every few
+	 * seconds. */
 	int (*retain)(const struct migration *m, struct remote *source,
 		      const struct positions *from, struct err *e);
 

@@ -17,8 +17,8 @@ struct compared {
 	 * "kind" and a one-line "message"; a row also has "key" and "columns". */
 	json_t *differences;
 	/* Another such array, with "database" and "object": tables without transactions that were
-	 * written meanwhile, and so could not be compared. A comparison since this one covers them.
-	 */
+	 * written meanwhile, and so could not be compared. A later comparison covers them, even if
+	 * it is limited to the changes since this one. */
 	json_t *postponed;
 };
 

@@ -47,7 +47,8 @@ struct copy_target {
 	char fence[REMOTE_NAME_SIZE];
 	uint64_t counters[MIGRATION_DATABASES_MAX];
 	const struct relation *table;
-	/* The batches being filled; the index is their `lax`. */
+	/* The batches being filled; [1] takes the rows that need REMOTE_LAX_MODE (`lax`), [0] the
+	 * others. */
 	struct copy_batch filling[2];
 	struct copy_lane lanes[COPY_LANES];
 	size_t next_lane;

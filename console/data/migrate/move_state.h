@@ -65,8 +65,9 @@ int move_check_flags(struct move *v, struct err *e);
 /* move_start.c */
 
 int move_check(struct move *v, struct err *e);
-/* Copies what is missing, or takes over what was cut over from the target. Afterwards no database
- * is before MIGRATION_COPIED, unless the run only verifies databases that were loaded otherwise. */
+/* Copies what is missing, or reuses the target's data where an earlier migration in the opposite
+ * direction was cut over. Afterwards no database is before MIGRATION_COPIED, unless the run only
+ * verifies databases that were loaded otherwise. */
 int move_start(struct move *v, struct err *e);
 
 /* move_settings.c */
@@ -76,7 +77,8 @@ int move_take_settings(struct move *v, struct err *e);
 
 /* move_follow.c */
 
-/* Becomes the owner, and reads the bookmarks again. ERR_OUTDATED: their phase has changed. */
+/* Acquires the right to write to the target (claim.h), and reads the bookmarks again. ERR_OUTDATED:
+ * their phase has changed. */
 int move_acquire(struct move *v, struct err *e);
 int move_release(struct move *v, struct err *e);
 /* Applies the log up to *until, or if that is NULL to its present end. Acquires the claim. */
@@ -88,8 +90,10 @@ int move_follow(struct move *v, struct err *e);
 
 enum move_scope {
 	VERIFY_ALL,
-	VERIFY_CHANGED, /* since the last comparison */
-	VERIFY_FINAL,	/* the same, without letting a follower go on */
+	VERIFY_CHANGED, /* only rows changed since the last comparison */
+	/* The same, for a cutover: it keeps the right to write during the comparison, so that a run
+	 * with --follow cannot apply further changes. */
+	VERIFY_FINAL,
 };
 int move_verify(struct move *v, enum move_scope scope, struct err *e);
 

@@ -28,8 +28,9 @@ struct rights {
 	bool patterns; /* as rights_have_patterns() */
 	bool unranked; /* any one of the matching patterns may apply, as in MySQL with a role */
 	uint32_t global;
-	uint32_t of[MIGRATION_DATABASES_MAX];	 /* with the global ones */
-	json_t *tables[MIGRATION_DATABASES_MAX]; /* a set for each table's name; may be NULL */
+	uint32_t of[MIGRATION_DATABASES_MAX]; /* with the global ones */
+	/* For each database, an object that maps table names to privilege bits; may be NULL. */
+	json_t *tables[MIGRATION_DATABASES_MAX];
 	/* The keys describe its other grants in these databases: on columns and routines, and those
 	 * of patterns that overlap. */
 	json_t *others;

@@ -31,7 +31,8 @@ struct queue_contents {
 
 /* `name` is that of the queue or its file. Call contents_done() also after a failure. */
 int contents_parse(struct queue_contents *c, const char *name, struct slice file, struct err *e);
-/* Makes the leader list the transactions before this number instead of applying them. */
+/* Makes the leader record the transactions before this number as conflicts instead of applying
+ * them. */
 int contents_doubt_before(struct queue_contents *c, uint64_t number, struct err *e);
 void contents_done(struct queue_contents *c);
 

@@ -21,12 +21,14 @@ struct queue_sending {
 	 * backup. */
 	bool trusts_namespace;
 	uint64_t ns;
-	/* Transactions so far, also after a failure. */
+	/* Counts of transactions, valid also after a failure: those that were applied, that were
+	 * listed as conflicts instead, and that had been merged earlier. */
 	uint64_t applied, listed, merged_before;
 };
 
-/* Sets `ns`, and trusts the queue's own namespace. ERR_REFUSED: there is no such namespace, it
- * does not merge, or it may have some of the transactions without a record of them. */
+/* Sets `ns`, and sets `trusts_namespace` if that is the queue's own namespace. ERR_REFUSED: there
+ * is no such namespace, it does not accept offline writes, or it may have some of the transactions
+ * without a record of them. */
 int send_prepare(struct cli *cli, struct queue_sending *s, struct err *e);
 int send_all(struct cli *cli, struct queue_sending *s, struct err *e);
 

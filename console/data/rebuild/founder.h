@@ -1,4 +1,5 @@
-/* The steps of common/proto/seed.h for one node, on this machine or over ssh.
+/* Gives restored database files to one founding node of a new cluster, on this machine or over ssh,
+ * in the steps that common/proto/seed.h describes.
  *
  * Threads: any; different nodes at the same time.
  */

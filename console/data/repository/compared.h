@@ -1,4 +1,5 @@
-/* Says with which voters a base copy was compared. */
+/* Names the voters whose digests were found equal to those of a base copy, i.e. a full copy of the
+ * data in a continuous backup. */
 #ifndef DROVER_CONSOLE_DATA_REPOSITORY_COMPARED_H
 #define DROVER_CONSOLE_DATA_REPOSITORY_COMPARED_H
 

@@ -16,8 +16,10 @@ struct download_options {
 	const char *only;   /* one namespace with its user shards; NULL: all */
 	uint64_t namespace_id; /* not 0: `only` has this id and still exists; no user shards */
 	uint64_t incarnation;  /* of a position; 0: the latest */
-	json_t *losses;	       /* NULL, or an object that receives those of common/proto/loss.h */
-	bool quiet;	       /* prints only progress and warnings */
+	/* NULL, or an object that receives the tables in which the transactions exactly at `until`
+	 * removed or overwrote data (common/proto/loss.h). */
+	json_t *losses;
+	bool quiet; /* prints only progress and warnings */
 	bool by_timestamp, allow_missing;
 };
 

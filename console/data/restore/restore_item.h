@@ -22,8 +22,10 @@ struct restore_item {
 	FILE *changes;
 	bool installed; /* the nodes have the file; the caller has set result and begin_us */
 	/* Set by restore_item_check: */
-	bool stamped, files;  /* made by drover; of a file system */
-	bool lacks_positions; /* installing may move the file away, so this is read before */
+	bool stamped, files; /* made by drover; of a file system */
+	/* The result of restore_lacks_positions(), read early because installing may move the file
+	 * away. */
+	bool lacks_positions;
 	struct stamp stamp;
 	struct restore_events events;
 	struct forward forward;

@@ -52,7 +52,9 @@ struct shell {
 	enum sql_level level;
 	uint32_t node; /* 0: any */
 	bool timing;
-	bool collects;	      /* also for typed input, if each request is sent by itself */
+	/* Collect the statements from BEGIN to COMMIT into one request for typed input too. This is
+	 * for callers whose requests are independent of each other. */
+	bool collects;
 	bool no_foreign_keys; /* PRAGMA foreign_keys=OFF: `execute` sends SQL_NO_FOREIGN_KEYS */
 	bool left;	      /* the user has asked to leave */
 	unsigned depth;	      /* number of nested scripts that are running */

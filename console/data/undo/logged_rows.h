@@ -13,12 +13,13 @@
 enum undo_reading {
 	UNDO_READ_OLD = 1,    /* use a record's old values, though they are not the whole row */
 	UNDO_READ_VALUES = 2, /* convert all columns; otherwise only those of keys are reliable */
-	/* It is the transaction that is undone. A deleted row gets values for the columns that were
-	 * added, and the table's `unfit`, `dropped` and `content` are set. */
+	/* The change belongs to the transaction that is being undone. A deleted row gets values for
+	 * the columns that were added, and the table's `unfit`, `dropped` and `content` are set. */
 	UNDO_READ_ORIGINAL = 4,
 };
 
-/* `walk` begins at the change and leads to `t`. ERR_REFUSED: the table's key has changed. */
+/* `walk` follows the table through its schema changes, from the change `l` to its current
+ * definition `t`. ERR_REFUSED: the table's key has changed. */
 int logged_rows_read(struct undo_table *t, const struct change_line *l, struct undo_walk walk,
 		     unsigned reading, struct err *e);
 

@@ -28,8 +28,10 @@ struct undo_row {
 	struct slice old;   /* the row before the transaction; at first perhaps only its identity */
 	struct slice new;   /* the cells that the transaction has written */
 	struct slice later; /* the cells that later transactions have written */
-	struct slice obstacles; /* undo_later.c */
-	struct slice reason;	/* why it is blocked or in conflict */
+	/* Hashes (uint64_t) of the later writes that conflict with undoing this row. One is removed
+	 * if that write is undone itself (undo_later.c). */
+	struct slice obstacles;
+	struct slice reason; /* why it is blocked or in conflict */
 };
 
 /* A claim is an index entry that maps a hash to a row of the plan. The kind says what is hashed. */
@@ -60,7 +62,8 @@ int undo_plan_previous(struct undo_plan *p, unsigned states, struct undo_row *ro
 /* Finds any row with this claim, and removes the claim. */
 int undo_plan_take_claim(struct undo_plan *p, enum undo_claim kind, uint64_t hash,
 			 struct undo_row *ret_row, struct err *e);
-/* Some row that has MOVED a key which another row has held or moved too. */
+/* Finds a row with an UNDO_CLAIM_MOVED for a key value that another row claims too, as HELD or
+ * MOVED: the transaction has passed a referenced key from one row to another. */
 int undo_plan_find_passed_key(struct undo_plan *p, struct undo_row *ret_row, struct err *e);
 
 #define UNDO_OPEN_STATES (1u << UNDO_PENDING | 1u << UNDO_BLOCKED)

@@ -41,13 +41,13 @@ struct undo_table {
 	bool has_namesake; /* another table has that name now */
 	struct undo_column *columns;
 	uint32_t declared_n;
-	uint32_t width;		  /* with a hidden rowid */
+	uint32_t width;		  /* number of columns, including a hidden rowid */
 	struct undo_key identity; /* by which the log names a row */
 	struct undo_key primary;  /* n 0: none is declared */
 	struct undo_key content;  /* the columns that an insert stores as they are given */
 	struct undo_key *foreign, *referenced;
 	uint32_t foreign_n, referenced_n;
-	struct buf timestamps; /* as in struct undo_change */
+	struct buf timestamps; /* varints: the columns with ON UPDATE CURRENT_TIMESTAMP */
 	/* From logged_rows_read(): what is known of the row before and after, and what was written;
 	 * a column whose old value does not fit its current type, or NULL; and as byte strings the
 	 * columns with old values that have been dropped. */
@@ -57,8 +57,10 @@ struct undo_table {
 	/* From undo_plan_cells(). */
 	struct undo_cell *old, *new;
 	struct undo_cell *scratch;
-	/* For logged_rows.c: the last definition from the log, the first event after it, the
-	 * conversion from there, the column of each of its slots, and the two rows of a change. */
+	/* For logged_rows.c: the table's definition as last read from the log, the first schema
+	 * change after it, the conversion of rows from that definition to the current one, the
+	 * current column for each slot of the conversion, and the cells of a row before and after a
+	 * change. */
 	struct buf definition;
 	size_t first_event;
 	struct leader_conversion conversion;

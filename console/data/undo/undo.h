@@ -75,7 +75,7 @@ void undo_done(struct undo *u);
 
 /* Private: */
 
-#define UNDO_FINAL 0 /* an obstacle that never ends (undo_later.c) */
+#define UNDO_FINAL 0 /* in undo_row.obstacles: a conflict that no other undo can resolve */
 /* A batch's client id begins with UNDO_CLIENT, and its sequence number with undo_tag(). */
 #define UNDO_CLIENT 0x756e646full
 #define UNDO_CLIENT_SHIFT 32
@@ -95,7 +95,8 @@ int undo_store(struct undo *u, const struct undo_row *row, struct err *e);
 
 /* Reads the transaction, and the schema changes up to the entry `latest`. */
 int undo_read_original(struct undo *u, uint64_t latest, struct err *e);
-/* Adds the claims. */
+/* Completes the plan's rows and adds their claims, the index entries by which later changes find
+ * them (plan.h). */
 int undo_complete_original(struct undo *u, struct err *e);
 /* Claims the keys of a row, after undo_plan_cells(). */
 int undo_add_claims(struct undo *u, const struct undo_row *row, struct err *e);

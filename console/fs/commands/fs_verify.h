@@ -19,7 +19,7 @@ struct fs_verified {
 	uint64_t stranded;  /* lost chunks with a copy on a node that has been down too long */
 	uint64_t unchecked; /* copies on nodes that do not answer */
 	uint64_t repaired;  /* damaged copies that were replaced by good ones */
-	struct err why;	    /* a damaged copy was not repaired; code 0: none */
+	struct err why;	    /* why a damaged copy could not be repaired; code 0: no such error */
 	struct buf bad;	    /* ids of chunks with a damaged copy or none: fs_bad_chunk */
 };
 

@@ -14,7 +14,8 @@ struct mount_request;
 typedef void ask_answer(struct mount_request *a, int error, const struct fs_reply *r, size_t n);
 
 struct mount_request {
-	struct learning learning; /* with the time of the last request */
+	/* Attributes that the cluster has returned, and when the last request to it was sent. */
+	struct learning learning;
 	atomic_uint refs;
 	fuse_req_t req;
 	struct mount *mount;
@@ -40,9 +41,10 @@ void ask_start(struct mount_request *a, const struct fs_op *ops, size_t n);
  * ESTALE, after which the kernel resolves the path once more. That lookup asks the cluster. */
 void ask_fail(struct mount_request *a, int error);
 
-/* Takes the attributes in the answer about inode `ino`, and the map in it if it has one, and calls
- * `then` once ask_reply may be called. false: the answer may be older than a change
- * of this mount, and `then` is not called; a->inode is set, so that asking again is safe. */
+/* Updates the cached inode `ino` with the attributes that the cluster has returned, and with the
+ * reply to FS_MAP if `map` is not NULL, and calls `then` once ask_reply may be called. false: the
+ * answer may be older than a change of this mount, and `then` is not called; a->inode is set, so
+ * that asking again is safe. */
 bool ask_learn(struct mount_request *a, uint64_t ino, const struct fs_attr *attr,
 	       const struct fs_reply *map, void (*then)(struct mount_request *a));
 /* The same for the answer to a change of a->inode, during which the kernel allows no other. */

@@ -24,7 +24,8 @@
 
 struct dirs *dirs_new(void);
 
-/* i->making is filled in, and stays so until dirs_made. */
+/* Begin and end a deferred creation. The caller fills in i->making, which must stay valid until
+ * dirs_made. */
 void dirs_making(struct mount *m, struct inode *i);
 void dirs_made(struct mount *m, struct inode *i);
 /* Finds a file with a deferred creation from before_us or earlier, and adds a reference. `name`

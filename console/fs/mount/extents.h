@@ -7,8 +7,9 @@
  *
  * A bunch is filled by appending, whatever the place in the file, so that random writes make one
  * chunk, too. Once it is sealed its bytes do not change. They stay in memory until they are on the
- * nodes' disks, those of an inline file as long as an extent has them. A chunk that was stored and
- * never named is given up with the last reference.
+ * nodes' disks, those of an inline file as long as an extent has them. If a chunk was stored but
+ * the metadata never came to refer to it (`named`), it is released on the cluster when the last
+ * reference is dropped.
  *
  * Threads: a list belongs to its file's lock. References to bunches may be dropped by any thread.
  */

@@ -18,10 +18,11 @@ struct handle {
 	int flags;
 	bool direct;   /* it bypasses the page cache */
 	bool dropping; /* the kernel may not have dropped the old pages at its open yet */
-	/* inode.errors at the open, and when a write and an fsync last returned. */
+	/* The count of failed saves (inode.errors) at the open, and when a write and an fsync last
+	 * returned. */
 	uint32_t errors_begin, errors_written, errors_synced;
 	uint32_t locks_lost; /* inode.locks_lost at the open */
-	bool lost_lock;	     /* locks.h */
+	bool lost_lock;	     /* it held a lock when the session ended (locks.h) */
 };
 
 /* Answers an open, or with `entry` a create. The inode's attributes are current. */

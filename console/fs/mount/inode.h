@@ -27,7 +27,8 @@ struct inode_waiter {
 	void (*done)(struct inode_waiter *w);
 };
 
-/* Attributes that arrived during a save, which they may or may not include. */
+/* Attributes from the cluster that arrived during a save, and so may or may not reflect the changes
+ * being saved. */
 struct learning {
 	struct inode_waiter waiting;
 	struct fs_attr attr;
@@ -44,7 +45,7 @@ struct opener {
 /* A file that this mount creates. */
 struct pending_create {
 	bool open;	    /* the cluster does not have it yet */
-	struct inode *next; /* dirs.h */
+	struct inode *next; /* in the list of deferred creations (dirs.h) */
 	uint64_t since_us;
 	struct opener opener;
 	uint64_t parent;
@@ -91,7 +92,8 @@ struct inode {
 	uint64_t mapping_from, mapping_us;
 	struct inode_waiter *readings; /* reads that wait for that map */
 
-	/* Unsaved changes. */
+	/* Unsaved changes. `wanted` is the value of `changes` up to which a save has been
+	 * requested, and `going` the value that the save in flight covers. */
 	uint64_t changes, saved, wanted, going;
 	uint64_t since_ms; /* time of the first unsaved change */
 	uint64_t session;  /* the session under which the changes will be saved */
@@ -117,7 +119,8 @@ void inode_put(struct inode *i);
  * returns the next inode with a reference. */
 struct inode *inode_next(struct mount *m, size_t slot, struct inode *take_inode);
 
-/* Set and test mount.changed_us and mount.used_us. inode_date_change sets both. */
+/* Set and test the time at which this mount last changed the inode (mount.changed_us), and last
+ * changed it or reported it to the kernel (mount.used_us). inode_date_change sets both. */
 void inode_date_change(struct mount *m, uint64_t ino);
 void inode_date_use(struct mount *m, uint64_t ino);
 bool inode_changed_since(struct mount *m, uint64_t ino, uint64_t asked_us);

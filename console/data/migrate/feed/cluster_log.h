@@ -2,7 +2,8 @@
  *
  * A position's stamp is the id of its namespace, which is never reused. The log is kept through the
  * namespace option KEEP_LOG_AFTER. That is stored in group 0, so moving it adds no entry that an
- * export would have to read. Releasing it leaves FEED_ROWS as it is, since others may rely on that.
+ * export would have to read. When the log is no longer kept, the option FEED_ROWS, which makes it
+ * hold whole rows, stays as it is, since other readers may rely on it.
  *
  * Threads: any.
  */
