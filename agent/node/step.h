@@ -10,9 +10,9 @@
 
 #include "agent/node/node.h"
 
-/* The loop, the fetcher, the readers (one part), background, snapshots, their answers, their
- * copies, the streams to replicas, the replica, offline writes, repairs; then each group's
- * executor, then each group's digests. */
+/* The parts are: the loop, the fetcher, all readers together, background work, snapshots, the two
+ * threads that answer requests for snapshots and copy them, the streams to replicas, the replica,
+ * offline writes and repairs. Then come each group's executor, and each group's digests. */
 #define STEP_PARTS_MAX (11 + 2 * CORE_GROUPS_MAX)
 
 void step_begin(struct node *n);

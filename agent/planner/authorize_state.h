@@ -20,9 +20,10 @@ struct authorization {
 	struct use *first, **last; /* each only once */
 	struct use *root;	   /* the same uses as a search tree */
 	bool calls_stored;	   /* otherwise all calls are built-in functions */
-	bool in_trigger; /* the routines that it uses or creates become part of a trigger */
-	bool deferred;	 /* it is for a trigger, and nothing is checked now */
-	bool exempt;	 /* it names a table that needs no privileges */
+	/* The routines that the statement uses or creates become part of a trigger. */
+	bool in_trigger;
+	bool deferred; /* it is for a trigger, and nothing is checked now */
+	bool exempt;   /* it names a table that needs no privileges */
 };
 
 struct auth_walk {

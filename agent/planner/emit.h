@@ -42,7 +42,7 @@ struct emit {
 	struct slice missing;	       /* a table that this node does not know, and so uncovered */
 	bool waits;		       /* waiting for the catalog of d->database */
 	unsigned modes;		       /* enum parse_mode, by sql_mode */
-	unsigned names;		       /* made up so far */
+	unsigned names;		       /* the number of names that were generated so far */
 	unsigned views;		       /* current nesting depth of views */
 	unsigned views_n;	       /* written so far */
 	struct view_names *view_names; /* while the query of a new view is resolved */
@@ -57,10 +57,12 @@ struct emit {
 	const struct view_rows *view_rows; /* of the next FROM: dml/view_change.h */
 	const struct view_base *checked;   /* the changed rows must keep its WITH CHECK OPTION */
 	bool confined;			   /* to the tables that the session has locked */
-	bool lax;	       /* values that do not fit into a column are cut, not refused */
-	bool strict;	       /* a write that rejects non-numeric strings as numbers: 1292 */
-	bool alone;	       /* a single-row INSERT, which rejects NULLs even if lax */
-	bool by_row;	       /* … or rejected per matched row, so no rows means no error */
+	bool lax;    /* values that do not fit into a column are cut, not refused */
+	bool strict; /* a write that rejects non-numeric strings as numbers: 1292 */
+	bool alone;  /* a single-row INSERT, which rejects NULLs even if lax */
+	/* A value that does not fit fails only for a matched row, so without rows there is no
+	 * error. */
+	bool by_row;
 	bool warns;	       /* its functions may raise warnings */
 	bool inexact_decimals; /* a DECIMAL column that is not my_type.corrected has been named */
 	bool in_rule;	       /* in a generated column or check */
@@ -142,9 +144,10 @@ static inline bool emit_is_corrected(const struct emit *m)
 	return m->c->session->variables->defaults.corrected && emit_may_correct(m);
 }
 
-/* Is a result to be MySQL's where applications may depend on the more obvious one of release 0.4.0?
- * That needs mysql_compat, and an upgraded cluster waits for mysql_checks = reject. Until then it
- * warns that `what`, unless that is NULL. */
+/* Should the result be MySQL's, in a case where release 0.4.0 gave a more obvious one that
+ * applications may depend on? Only with mysql_compat, and on an upgraded cluster only once
+ * mysql_checks = reject. Until then it returns false and adds a warning with the text `what`,
+ * unless that is NULL. */
 bool emit_follows_quirk(struct emit *m, const char *what);
 
 /* Is the client a dump tool? They read definitions with character_set_results = binary. */

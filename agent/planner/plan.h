@@ -142,11 +142,11 @@ struct plan_assigned {
 
 /* Which id is reported to the client after an INSERT. */
 enum plan_ids {
-	IDS_GUESSED, /* the first of as many as there are new rows, whatever the table */
+	IDS_GUESSED, /* any table: the first id, guessed as the last rowid - new rows + 1 */
 	IDS_NONE,
-	IDS_NUMBERED, /* the same, when the table generates the ids */
+	IDS_NUMBERED, /* the first id that the table has generated */
 	IDS_GIVEN,    /* the last row's */
-	IDS_PARAM,    /* as the parameter `id_param` says: NULL and 0 number the row */
+	IDS_PARAM,    /* IDS_NUMBERED if the parameter `id_param` is NULL or 0, else IDS_GIVEN */
 };
 
 /* The info string of an OK packet: mysql_info(), and changedRows in npm's clients. */
@@ -219,16 +219,19 @@ struct plan {
 	unsigned numbers_from;	/* the statement, from 1, with the first numbered row; 0: any */
 	bool offers_ids;	/* only the store knows which row got the first generated id */
 	bool gives_id;		/* it is a write that calls LAST_INSERT_ID(x) */
-	bool hides_id;		/* a view lacks the column, and so LAST_INSERT_ID() stays */
+	/* The target view lacks the id column, so LAST_INSERT_ID() does not change. */
+	bool hides_id;
 	enum plan_info info;
 	uint32_t records;
 	/* INSERT IGNORE of `records` rows: the warning for each skipped row; 0: none. */
 	unsigned skips;
-	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE
-			   before it has changed and counted; 0: none (dml/update_shift.c) */
-	bool parents;	/* a failing foreign key belongs to another table */
-	bool counts;	/* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
-	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */
+	/* The statement, from 1, that gives shifted keys their final values (dml/update_shift.c).
+	 * Its rows are not counted, since the UPDATE before it has counted them. 0: none. */
+	unsigned lifts;
+	/* A foreign key that fails is another table's, which refers to this one: error 1451. */
+	bool parents;
+	bool counts;  /* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
+	bool defines; /* each node carries the statements out itself (SQL_DEFINE) */
 	/* If it fails at a unique key, it can be planned again to name value and key. */
 	bool hides_duplicate;
 	/* The offsets of the calls of stored functions that it may not need (routine/results.h). */
@@ -258,7 +261,8 @@ struct plan {
 	struct buf sql;	 /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];
 	unsigned statements_n;
-	struct sql_descriptor *descriptors; /* in `memory`, of the first so many statements: */
+	/* In `memory`; for the first descriptors_n statements. */
+	struct sql_descriptor *descriptors;
 	unsigned descriptors_n;
 	uint16_t params_of[PLAN_STATEMENTS_MAX]; /* how many leading parameters each takes */
 	uint32_t params_n;			 /* of the client's statement */
@@ -286,7 +290,7 @@ struct plan {
 	bool only_query;
 	bool evaluates; /* PLAN_SET: the row has the values that PREPARE or EXECUTE waits for */
 	bool full;	/* SHOW FULL PROCESSLIST */
-	bool waits;	/* it sets its own lock wait timeout: */
+	bool waits;	/* it sets its own lock wait timeout, `wait_s` */
 	uint32_t wait_s;
 	uint32_t hinted_ms; /* MAX_EXECUTION_TIME; 0: none */
 	/* SET STATEMENT … FOR: these hold instead of the session's. */
@@ -303,11 +307,14 @@ struct plan {
 	uint32_t names_n;
 	bool explains;	 /* SQLite's plan is shown as MySQL's: explain.h */
 	bool finds_rows; /* the last statement's only value is for FOUND_ROWS() */
-	unsigned warned; /* which of `sql`, from 1, queries the effects; 0: none */
+	/* The statement, from 1, that queries the warnings and ids of the earlier ones; 0: none. */
+	unsigned warned;
 	/* Any warning would be a trigger's, which MySQL discards. The store cannot tell them apart.
 	 */
 	bool drops_warnings;
-	bool returns_ids; /* rows mean changed ones; the second value is the rowid */
+	/* The result's rows are not for the client: each is a changed row, with its rowid as the
+	 * second value. */
+	bool returns_ids;
 	/* The OFFSET of a query, which FOUND_ROWS() includes: a number, or a parameter from 1. */
 	int64_t offset_rows;
 	uint32_t offset_param;

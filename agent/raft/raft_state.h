@@ -61,7 +61,7 @@ struct raft_peer {
 	unsigned inflight_head;
 	unsigned inflight_n;
 	uint64_t inflight_bytes;
-	struct raft_remote_read reading; /* waits for the oldest round */
+	struct raft_remote_read reading; /* this peer's read that waits for the oldest round */
 	struct raft_remote_read reading_later;
 
 	/* The caller has an APPEND with entries to send and has not reported SENT yet; outlives

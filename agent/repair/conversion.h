@@ -1,8 +1,8 @@
 /* Gives checksums to the files that have none, one after the other (agent/store/online/convert.h).
  *
  * It begins at FEATURE_CHECKSUMS. A file is converted only after its digest has been that of a
- * majority of the voters, so it asks for a barrier if necessary. A failure, such as a lack of
- * space, is a problem of the node until a later attempt succeeds.
+ * majority of the voters, so it asks for a comparison (crosscheck.h) if necessary. A failure, such
+ * as a lack of space, is reported as a problem of the node until a later attempt succeeds.
  *
  * Threads: the repair's.
  */
@@ -14,7 +14,7 @@
 /* Initially all zero. */
 struct repair_conversion {
 	uint32_t group;
-	uint64_t ns; /* the last one that was begun; 0: the pass is at the group's beginning */
+	uint64_t ns; /* the last namespace whose conversion began; 0: none yet in this group */
 	bool running, has_failed;
 	uint64_t again_ms; /* when the next pass begins */
 };

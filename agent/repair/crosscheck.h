@@ -1,5 +1,6 @@
 /* Compares this node's digests with the voters' at every barrier, whoever has asked for it: the
- * scheduled comparison, `drover verify` or the backup. Each node judges only its own copies.
+ * scheduled comparison, `drover verify` or the backup. A barrier is a log entry at which every node
+ * computes its digests. Each node judges only its own copies.
  *
  * A copy is damaged as soon as a majority of all voters has another digest. That alone does not
  * show that the majority is right, since its copies may all descend from one bad node. It is proven

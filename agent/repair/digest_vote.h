@@ -1,4 +1,4 @@
-/* Decides which nodes' data is wrong, from their digests at one barrier.
+/* Decides which nodes' data is wrong, from their digests at the same log entry (a barrier).
  *
  * The reference is what a majority of all voters holds. Learners and replicas have no say, since
  * they may have copied one bad node. Without a reference, every voter that responded is suspect.

@@ -31,7 +31,7 @@ void repair_stop(struct repair *r);
 
 /* The state of a copy has changed. r may be NULL. */
 void repair_wake(struct repair *r);
-/* This node has its digests at that barrier. */
+/* Call when this node has computed its digests at the log entry `index`, for crosscheck.h. */
 void repair_digested(struct repair *r, uint32_t group, uint64_t index);
 void repair_put_metrics(struct repair *r, struct buf *b);
 

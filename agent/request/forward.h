@@ -43,8 +43,9 @@ int forward_watch(struct service *svc, struct err *e);
 /* Fails the requests in progress. */
 void forward_stop(struct service *svc);
 
-/* Passes the wanted jobs that may be queued to offline_takes_back(). Their requests go on, and may
- * still be executed. */
+/* Takes back the forwarded jobs for which wanted() is true, and passes them to offline_takes_back()
+ * to be queued as offline writes. The requests that were sent are not cancelled, and may still be
+ * executed. */
 void forward_recall(struct service *svc, bool (*wanted)(const struct job *job));
 
 /* client_fetch(), for the rest of a result that another node has begun to send. */

@@ -16,7 +16,7 @@ struct param {
 };
 
 bool params_is_string(const struct param *p);
-/* Its value is an integer if it has no fraction. */
+/* Was it sent as a floating-point number? `value` is then an integer if it has no fraction. */
 bool params_is_double(const struct param *p);
 /* Does SQLite compare it as MySQL does, with a text or with a number? NULL suits both. */
 bool params_suits_text(const struct param *p);

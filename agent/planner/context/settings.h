@@ -19,7 +19,7 @@ enum setting_kind {
 	SETTING_REAL,
 	SETTING_WORD, /* one of `values`, or its position */
 	SETTING_TEXT,
-	SETTING_ONLY, /* only the default, so far */
+	SETTING_ONLY, /* accepts only its default value */
 	SETTING_MODES,
 	SETTING_ZONE,
 	SETTING_CHARSET,   /* the client's: texts are converted */

@@ -11,8 +11,8 @@ struct temporary_database {
 	struct temporary_database *next;
 	char name[SQL_NAMESPACE_MAX];
 	struct catalog *tables; /* by their stored names; NULL: none yet */
-	bool stale;		/* they have to be read again, */
-	uint64_t least;		/* as of this entry */
+	bool stale;		/* `tables` must be read again */
+	uint64_t least;		/* the lowest log index at which to read them */
 };
 
 /* A table that the session has dropped, and that may still be there. */

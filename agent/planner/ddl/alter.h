@@ -31,10 +31,11 @@ void alter_in_place(struct emit *m, const struct alteration *a, struct slice to)
 bool alter_keeps_rows(const struct alteration *a, bool may_append);
 /* The new table's `added_from` (struct my_table), if the rows are not copied. */
 uint32_t alter_added_from(const struct alteration *a);
-/* … and whether rows that lack a column will show the same default. If not, the store writes the
- * old one into them. */
+/* Rows that were written before a column was added lack it, and show its default. Does the change
+ * keep those defaults? If not, the store writes the old default into these rows. */
 bool alter_keeps_missing(const struct alteration *a);
-/* Do the values of all generated columns stay? They may depend on the time zone of their writer. */
+/* Can all generated columns keep their stored values? Computing them again may change them, since
+ * they may depend on the time zone of the session that wrote the row. */
 bool alter_keeps_generated(const struct alteration *a);
 /* Is every value of one type also a value of the other, in the same format? */
 bool alter_keeps_value(struct my_type was, struct my_type now);
@@ -54,8 +55,8 @@ void alter_drop_duplicates(struct emit *m, const struct alteration *a, const str
 /* Replaces SQLite's text of a table, if it differs from `old`. `same_defaults`: as
  * alter_keeps_missing(). */
 void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool same_defaults);
-/* Refuses changes of columns that foreign keys need. With `writes`, it updates the names in other
- * tables instead. */
+/* Rejects changes to columns that foreign keys need. With `writes`, it instead writes the SQL that
+ * puts the new column names into the foreign keys of other tables. */
 void alter_foreigns(struct emit *m, const struct alteration *a, bool writes);
 bool alter_had_foreign(const struct alteration *a, const struct my_foreign *now);
 /* Checks the existing rows against new foreign keys, and against those that compare differently. */

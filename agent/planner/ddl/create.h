@@ -5,7 +5,7 @@
 #include "agent/planner/emit.h"
 
 void plan_create_table(struct emit *m, const struct ast *x);
-/* CREATE TABLE … SELECT. `fills`: it does not exist yet. */
+/* CREATE TABLE … SELECT. `fills`: the table does not exist yet. */
 void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills);
 /* Defines a view's column from a result column of its query. A column that comes straight from a
  * table keeps its default and comment. */

@@ -55,8 +55,9 @@ void define_parts(struct emit *m, const struct my_table *t, const struct my_key 
 		  bool collated);
 /* Converts the column's stored value, written since `at`, to a string for an error message. */
 void define_show(struct emit *m, size_t at, const struct my_column *c);
-/* Makes the values written since `at` the beginning of a statement that fails with MySQL's error of
- * a duplicate in the key, if it finds a row of the table. Its WHERE and a parenthesis follow. */
+/* Begins a statement that fails with MySQL's duplicate-key error if it selects a row of `table`.
+ * The output since `at` is the list of values that the message shows. The caller appends the WHERE
+ * clause and a closing parenthesis. */
 void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table);
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists);
 void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key);
@@ -69,7 +70,8 @@ void define_rename_indexes(struct emit *m, const struct my_table *t, struct slic
 void define_drop_indexes(struct emit *m, const struct my_table *t);
 /* The table's own triggers: those of rules/rules.h, or in format 1 those for ON UPDATE. */
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);
-/* Continues a condition in an UPDATE trigger: the client has changed the row. */
+/* Appends " AND …" to the condition of an UPDATE trigger, to require that the client has changed
+ * the row. */
 void define_if_changed(struct emit *m, const struct my_table *t);
 bool define_is_touch(const struct my_table *t, const struct catalog_trigger *trigger);
 void define_drop_touches(struct emit *m, const struct my_table *t);

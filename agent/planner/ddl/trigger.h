@@ -40,12 +40,14 @@ struct trigger {
 
 /* Reads a trigger's definition by MySQL's text in it. false: it has none. */
 bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret);
-/* Marks the columns that it sets. NULL: only asks whether there are some. */
+/* Does the body set a column of NEW? Also marks each such column in ret_columns, unless that is
+ * NULL. */
 bool trigger_sets(const struct my_table *t, const struct ast *body, bool *ret_columns);
 /* Which columns do the table's BEFORE INSERT triggers set? NULL: the database has no triggers. */
 const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct my_table *t);
-/* Such a column may be NULL until the trigger has set it, also if it is NOT NULL. It holds x'' in
- * the meantime, which no value of its type is. */
+/* A column that a BEFORE INSERT trigger sets may be NULL until then, even if it is NOT NULL. Does
+ * this column need a placeholder for that NULL? The placeholder is x'', which is not a value of its
+ * type. */
 bool trigger_keeps_null(const struct my_column *c);
 
 /* Drops and creates the table's triggers. The last statement may be left for the caller to end. */

@@ -19,26 +19,28 @@ struct insert {
 	uint32_t *columns;    /* as the statement lists them, then those that get a
 				 default here */
 	uint32_t listed_n, columns_n;
-	uint32_t numbered;	    /* AUTO_INCREMENT's place in `columns`, or UINT32_MAX */
-	struct slice defaults;	    /* the values after those of the statement: ",1,'a'" */
-	uint32_t late_n;	    /* the last of `columns`: their defaults name other columns */
-	const bool *given;	    /* columns that a trigger sets; NULL: none */
-	bool checks;		    /* enforce.c */
-	bool rules;		    /* rules/rules.h */
-	bool runs_triggers;	    /* it runs the BEFORE triggers itself */
-	bool each_row;		    /* each_row.h */
-	bool live;		    /* live.h */
-	bool wrapped;		    /* its rows go through another query */
-	bool deletes;		    /* insert_replace.c */
-	bool closes_up;		    /* skipped rows leave their ids to the next ones */
-	bool offers_ids;	    /* AUTO_INCREMENT values pass through my_id() */
-	bool names_unselected;	    /* its upsert reads a column that the query does not select */
-	uint32_t before;	    /* rows in the statements before this one */
+	uint32_t numbered;     /* AUTO_INCREMENT's place in `columns`, or UINT32_MAX */
+	struct slice defaults; /* the values after those of the statement: ",1,'a'" */
+	uint32_t late_n;       /* the last of `columns`: their defaults name other columns */
+	const bool *given;     /* columns that a trigger sets; NULL: none */
+	bool checks;	       /* enforce.c */
+	bool rules;	       /* rules/rules.h */
+	bool runs_triggers;    /* it runs the BEFORE triggers itself */
+	bool each_row;	       /* each_row.h */
+	bool live;	       /* live.h */
+	bool wrapped;	       /* its rows go through another query */
+	bool deletes;	       /* insert_replace.c */
+	bool closes_up;	       /* skipped rows leave their ids to the next ones */
+	bool offers_ids;       /* AUTO_INCREMENT values pass through my_id() */
+	bool names_unselected; /* its upsert reads a column that the query does not select */
+	/* Rows that earlier SQLite statements of this INSERT have written. */
+	uint32_t before;
 	struct scope_table *source; /* query tables that ON DUPLICATE KEY UPDATE may name */
-	uint32_t named_n;	    /* columns of the query after the listed ones, for the same */
-	struct changed row;	    /* for values that name columns; row.table NULL: not made yet */
-	struct slice *spelled;	    /* a row's values, for spelling.h; NULL: it has no such keys */
-	struct slice *packed; /* by listed column, the SQL that reads its packed values; or NULL */
+	/* Columns added to the query because ON DUPLICATE KEY UPDATE names them. */
+	uint32_t named_n;
+	struct changed row;    /* for values that name columns; row.table NULL: not made yet */
+	struct slice *spelled; /* a row's values, for spelling.h; NULL: it has no such keys */
+	struct slice *packed;  /* by listed column, the SQL that reads its packed values; or NULL */
 	struct slice *only_row; /* by column, its values for the rules; NULL: they read a query */
 };
 
@@ -101,8 +103,8 @@ void insert_select_named(struct emit *m, struct insert *in, const struct ast *qu
 /* Binds the name of a query's column to `as`, unless it is already bound. */
 void insert_add_source(struct emit *m, struct insert *in, const struct plan_column *from,
 		       struct scope_column as);
-/* Does SQLite insert each row of the query, in its SQL, before it takes the next one? Not if that
- * reads the table, or if there is a trigger. */
+/* Does SQLite insert each row of `query` before it computes the next one? It does not if the query
+ * reads the target table, or if there is a trigger. */
 bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice query);
 /* Binds the added columns that are still unbound. Returns SQL that saves their values for the row,
  * to follow the WHERE of ` new`; empty if none needs it. */

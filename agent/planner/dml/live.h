@@ -16,7 +16,7 @@
  * of one row, and clauses that MySQL too evaluates before the first change. */
 bool live_mark(struct emit *m, const struct ast *x);
 bool live_within(const struct ast *x); /* x may be NULL */
-/* The error or warning. */
+/* Reports the error or warning for a live call that cannot be evaluated row by row. */
 void live_refuse(struct emit *m);
 
 /* Returns a copy of a statement without the live conditions of its WHERE. *ret_live has those.

@@ -18,9 +18,11 @@ void joined_update(struct emit *m, const struct ast *x);
 void joined_delete(struct emit *m, const struct ast *x);
 
 /* --- update_shift.c: columns that get their values in two steps --- */
-/* UINT32_MAX: there is none. */
+/* The column that needs two steps: a unique key whose new values could collide with its old ones,
+ * or an ON UPDATE column that is assigned to itself. UINT32_MAX: there is none. */
 uint32_t shift_column(const struct changed *c, const struct ast *update);
-/* Call these before and after the UPDATE. The first changes its value for the column. */
+/* Call these before and after writing the UPDATE. shift_begin() makes it assign a temporary value
+ * to the column, and shift_end() writes the statement that sets the final one. */
 void shift_begin(struct emit *m, struct changed *c, uint32_t column);
 void shift_end(struct emit *m, const struct changed *c, uint32_t column);
 

@@ -8,7 +8,7 @@
 
 #include "agent/planner/emit.h"
 
-#define VIEW_LIST 0 /* of my_keep, for WITH CHECK OPTION */
+#define VIEW_LIST 0 /* the number of the my_keep() list of changed rows: see view_check() */
 
 #define VIEW_ANY UINT32_MAX
 #define VIEW_EXPRESSION UINT32_MAX

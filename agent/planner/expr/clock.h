@@ -14,8 +14,9 @@ struct slice clock_zone(const struct emit *m);
 bool clock_has_zone(const struct emit *m);
 /* Is it a fixed offset from UTC, so that it keeps the order of times? */
 bool clock_is_fixed(const struct emit *m);
-/* A time in UTC from which on, or with `before` up to which, all local times are later or earlier
- * than those on the other side of `utc`. It is `utc` itself unless the offset changes nearby. */
+/* Widens a bound in UTC for rows that are sorted by local time, whose order differs near a change
+ * of the zone's offset. If the offset changes within 27 hours of `utc`, the result is 27 hours
+ * later, or with `before` earlier. Otherwise it is `utc`. */
 const struct term *clock_reach(struct emit *m, const struct term *utc, bool before);
 /* The time at which the clock is stopped, in UTC. Empty if it is running. */
 struct slice clock_stopped(struct emit *m, int digits);

@@ -15,7 +15,8 @@
 
 /* The properties of a string that inherits no collation: a literal, DAYNAME(x). */
 struct typed collate_text(const struct emit *m);
-/* The same of a TEXT, which may stand for a routine's variable: then its word is the collation. */
+/* The same for a TEXT node. If the node stands for a routine's variable, x->word is its
+ * collation. */
 struct typed collate_literal(const struct emit *m, const struct ast *x);
 /* x COLLATE name */
 struct typed collate_resolve(struct emit *m, const struct ast *x);

@@ -54,10 +54,11 @@ bool compare_suits_time(const struct param *p, bool time);
 
 /* --- compare_side.c --- */
 
-/* The way in which two values are compared: a small number. */
+/* How two values are compared (as numbers, strings, bytes, times …): an `enum way` of
+ * compare_side.c. */
 unsigned compare_way(struct typed a, struct typed b);
-/* One way for a number that is written once and compared with several others, for typed.way. `ways`
- * has a bit for each of theirs. 0: none is needed. */
+/* Chooses one such way, for typed.way, when a number is evaluated once and compared with several
+ * values. `ways` has a bit for the way of each comparison. 0: no common way is needed. */
 uint8_t compare_common_way(unsigned ways);
 /* Converts a number, date or time for comparisons with values of any type. */
 struct typed compare_with_any(struct emit *m, struct typed t);

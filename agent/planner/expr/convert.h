@@ -12,12 +12,14 @@ struct typed convert_from_key(struct emit *m, struct typed t);
 struct typed convert_decode(struct emit *m, struct typed t);
 /* Rounds a quotient to the digits that it shows, and makes a number of a long literal. */
 struct typed convert_settle(struct emit *m, struct typed t);
-/* A long decimal is a string with a mark, which is lost in subqueries and windows. */
+/* A long decimal is a string that my_exact() has marked as a number. Subqueries and windows lose
+ * that mark; this adds it again. */
 struct typed convert_mark(struct emit *m, struct typed t);
 /* For a function that takes any type, and can tell them apart only by the value. */
 struct typed convert_to_argument(struct emit *m, struct typed t);
-/* Where a number belongs: keeps eight bytes from passing for a large one (common/mysql/number.h).
- * The result is a string with the same numeric value. */
+/* For a value that is used as a number: prevents a binary string of eight bytes from being mistaken
+ * for an encoded large number (common/mysql/number.h). The result is a string with the same numeric
+ * value. */
 struct typed convert_from_bytes(struct emit *m, struct typed t);
 struct typed convert_to_number(struct emit *m, struct typed t);
 struct typed convert_to_text(struct emit *m, struct typed t); /* as MySQL shows it */

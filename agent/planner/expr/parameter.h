@@ -29,13 +29,14 @@ struct typed parameter_to_number(struct emit *m, struct typed t);
 struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type with);
 /* Resolves `t` for a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
-/* The same if `string` is one. A bound number makes it a number, and '' is 0 even in a strict
- * write. */
+/* Like parameter_beside(), if `string` is a string. If the parameter is bound to a number, they are
+ * compared as numbers, and the literal '' is then 0 even in a strict write. */
 void parameter_beside_string(struct emit *m, struct typed *t, struct typed *string);
-/* The same among the results of IF, CASE and COALESCE. Beside numbers, other strings stay strings.
- */
+/* Like parameter_beside(), for a result of IF, CASE or COALESCE. If the other results are numbers,
+ * a string that is not a number stays a string. */
 struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with);
-/* The same in GREATEST and LEAST, where its time is not lost when compared with a date. */
+/* The same in GREATEST and LEAST. There a parameter keeps its time of day when it is compared with
+ * a date. */
 struct typed parameter_compared(struct emit *m, struct typed t, struct typed with);
 /* The same in arithmetic, for the operand x. A string beside an exact number is a decimal, where a
  * literal would be a double. */

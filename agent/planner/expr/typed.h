@@ -17,10 +17,12 @@ struct typed {
 	bool digits;   /* a literal with more digits than SQLite's numbers have */
 	bool marked;   /* a function's result, marked as a DOUBLE for other functions */
 	bool quotient; /* with more digits than it shows */
-	bool settled;  /* the other operand is also rounded to its displayed digits */
-	bool hex;      /* 0x41: a string, or a number where one belongs */
-	bool has_hex;  /* it may be such a literal, also one that IF, CASE or a query passes on */
-	bool loose;    /* a user variable's decimal, which calculates with all digits it may have */
+	/* Of a comparison's left side: the right side must be rounded to its displayed digits. */
+	bool settled;
+	bool hex;     /* 0x41: a string, or a number where one belongs */
+	bool has_hex; /* it may be such a literal, also one that IF, CASE or a query passes on */
+	/* A decimal from a user variable or parameter: calculations assume the maximum scale. */
+	bool loose;
 	bool dated;    /* a string from date arithmetic: converts to a number like a date */
 	bool of_json;  /* a string from IF or CASE of JSON and numbers: converts to a number like
 			  JSON */

@@ -38,7 +38,8 @@ struct reach {
 	bool unique;	  /* it finds a row at most for each value that is given */
 };
 
-/* Is the statement a query without locks, whose SQL is not stored, on a cluster of this release? */
+/* May these optimizations be used? Only in a query without locks whose SQL is not stored, and not
+ * if it may run on a node of release 0.2.0 (emit_is_legacy). */
 bool bounds_apply(const struct select *s);
 struct base bounds_base(struct select *s, const struct ast *x);
 /* The column that a key of ORDER BY or GROUP BY means. */

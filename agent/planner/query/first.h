@@ -19,8 +19,9 @@ struct first {
 	struct range_key key;	 /* .table NULL: it is no such statement */
 	bool up, down;		 /* both: MIN and MAX */
 	const struct ast *limit; /* NULL: MIN or MAX */
-	/* The walk may find more rows than LIMIT and OFFSET leave, and the statement chooses: those
-	 * that are equal to the last one, or all if WHERE lets too few pass (functions.h). */
+	/* The walk may return more rows than LIMIT and OFFSET need, so the statement must still
+	 * apply them. The extra rows are those that tie with the last one, or all rows if WHERE
+	 * rejects too many (functions.h). */
 	bool more;
 	bool sorted; /* MIN and MAX in format 2, where the index has the right order without a walk
 		      */

@@ -37,13 +37,15 @@ struct range_bounds {
 
 /* Is the expression such a column, of the innermost query's tables? */
 bool range_key_of(struct emit *m, const struct ast *x, struct range_key *ret);
-/* Of the rows for which the condition is true. */
+/* The bounds of the column's values in the rows for which the condition is true. */
 struct range_bounds range_bounds_of(struct emit *m, const struct range_key *k,
 				    const struct ast *condition);
-/* Can a key find the condition's rows otherwise than by a range of `own`? NULL: of any such column.
- */
+/* Can a key find the condition's rows, other than by a range on the column `own`? If `own` is NULL,
+ * ranges on all columns that need a walk are excluded. */
 bool range_is_served(struct emit *m, const struct ast *condition, const struct range_key *own);
-/* ` walk`(…); `wanted` may be NULL. */
+/* Returns the call ` walk`(…). `way` is "up" or "down" for the rows in the collation's order, or
+ * "rest" for those that the ASCII range misses, in no order. `wanted`, which may be NULL, is the
+ * number of accepted rows after which only ties follow. */
 const struct term *range_walk(struct emit *m, const struct range_key *k, const char *way,
 			      struct range_bounds b, const struct term *wanted);
 

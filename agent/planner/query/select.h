@@ -38,7 +38,7 @@ const struct term *select_resolve(struct emit *m, const struct ast *x, const str
 struct slice select_name(const struct emit *m, const struct ast *x);
 /* Is the item a column that is selected under its own name, `name`? */
 bool select_is_column(const struct ast *item, struct slice alias, struct slice name);
-bool select_merges(const struct ast *x); /* `merged` */
+bool select_merges(const struct ast *x); /* would MySQL merge it into an outer query? */
 bool select_has_window(const struct ast *x);
 /* The named window that `window` extends, or NULL. */
 const struct ast *select_window_base(const struct ast *select, const struct ast *window);
@@ -73,7 +73,8 @@ const struct term *outer_again(struct select *s, const struct term *from);
 const struct term *outer_tie(struct emit *m);
 
 /* --- select_sorted.c: for a SELECT that assigns variables --- */
-/* Is there an order that the items do not decide? */
+/* Must the rows be sorted before the items assign their variables? Not if ORDER BY names such an
+ * item. */
 bool sorted_first(const struct select *s);
 /* The columns that the items need. From then on, the scope's names mean these. */
 const struct term *sorted_needed(struct select *s);
@@ -88,8 +89,8 @@ const struct term *rollup_resolve(struct emit *m, const struct ast *x, const str
 				  struct plan_columns *ret_columns);
 /* The expression that a BY of the scope's GROUP BY stands for. */
 const struct ast *rollup_key(const struct scope *s, const struct ast *by);
-/* The place of an expression among the keys, or UINT32_MAX. From the scope's keys_n on, it is NULL.
- * For columns, scope_find sees to that. */
+/* The position of an expression among the GROUP BY keys, or UINT32_MAX. Keys from position
+ * s->keys_n on are rolled up, so their value is NULL. scope_find() does that for columns. */
 uint32_t rollup_place(const struct scope *s, const struct ast *x);
 /* The NULL that replaces `key` in a row of totals. */
 struct typed rollup_total(struct emit *m, struct typed key);

@@ -66,7 +66,7 @@ struct routine_frame {
 	uint32_t at;		      /* the step in progress */
 	bool begun;		      /* its arguments have their values */
 	bool dynamic;		      /* it was called by dynamic SQL */
-	struct routine_local *locals; /* by the places in code.names; so are */
+	struct routine_local *locals; /* indexed like code.names, as is `cursors` */
 	struct opened *cursors;
 	struct param_target *targets; /* of the parameters */
 	struct handling handlings[FRAME_HANDLERS_MAX];
@@ -76,7 +76,8 @@ struct routine_frame {
 	struct buf modes;	/* the caller's sql_mode */
 	struct slice own_modes; /* the routine's */
 	uint16_t collation;	/* of its literals; 0: the session's */
-	unsigned wants;		/* what the caller's statement is for */
+	/* The caller's `enum wants`, to restore: what the rows of its statement are used for. */
+	unsigned wants;
 };
 
 /* Its text is copied. Errors are MySQL's. */
@@ -99,7 +100,8 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
  * the statement names a variable. */
 bool frame_put(const struct routine_frame *f, struct ast *statement, struct ast_memory *memory);
 
-/* Does the statement name a table that a function around it writes, or one of its procedures? */
+/* Does the statement name a table that is written by a stored function on the call stack, or by a
+ * procedure between that function and the statement? */
 bool frame_writes_named(const struct routine_frame *f, const struct ast *statement);
 
 /* Does the current step compute the value of a variable, or of the function? */

@@ -28,7 +28,8 @@ struct returned {
 struct results {
 	struct returned *all; /* in `memory`, as are their texts */
 	uint32_t n;
-	uint32_t needed; /* the place of a call that is no longer deferred; 0: none */
+	/* The offset of a deferred call whose value is needed after all; 0: none. */
+	uint32_t needed;
 	struct ast_memory memory;
 };
 

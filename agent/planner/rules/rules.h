@@ -84,11 +84,13 @@ struct emit rules_enter(struct emit *m, struct plan *scratch);
 void rules_leave(struct emit *m, const struct emit *inner);
 /* Writes the check if SQLite's own functions can evaluate it. */
 bool rules_put_portable(struct emit *m, const struct my_table *t, struct slice expression);
-/* The condition of a trigger that rules_inline.c can replace. */
+/* Writes a stored trigger's condition that the statement has not applied the table's rules
+ * itself. */
 void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word event);
-/* The condition of an UPDATE trigger, which corrections must not fire. */
+/* Writes an UPDATE trigger's condition that the UPDATE is not one of rules_put_correction(). */
 void rules_put_uncorrected(struct emit *m, const struct my_table *t);
-/* The statements that write the program's registers to the row. */
+/* Writes a stored trigger's correction: an UPDATE that copies the program's registers into the row
+ * that was just written. */
 void rules_put_correction(struct rule_program *p);
 void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists);
 void rules_drop(struct emit *m, const struct my_table *t);

@@ -98,11 +98,13 @@ bool schema_admits_name(const struct schema_rows *r, struct slice name);
 /* --- schema.c --- */
 /* Writes the table's rows in parentheses. */
 void schema_write(struct schema_rows *r);
-/* May the session be asked to query a system table? */
+/* May the planner have the session query a table of `system` first? Not for a view or trigger,
+ * which would store the rows, nor for a statement that is only described. */
 bool schema_may_query(const struct schema_rows *r);
 /* The database's default collation for tables; NULL: it is not loaded yet. */
 const struct my_collation *schema_collation(struct emit *m, const char *database);
-/* Does the statement run in the database whose tables are written, or can it? */
+/* Does the statement run in the database of r->catalog? If the plan has no database yet and the
+ * query asks for that one, this may choose it. */
 bool schema_runs_there(struct schema_rows *r);
 
 /* --- the tables' rows: schema_tables.c, schema_keys.c, schema_server.c --- */

@@ -1,15 +1,19 @@
 /* CLUSTER LOCK: the rows of group 0 that stand for the named locks of MySQL's clients
  * (agent/mysql/session/advisory.h describes how they are used).
  *
- *   CLUSTER LOCK TAKE   name, row, dead row    returns the lock's row after the attempt
- *   CLUSTER LOCK GIVE   name, holder           deletes the row if it begins with `holder`
- *   CLUSTER LOCK SEE    name
- *   CLUSTER LOCK RENEW  process, number, ",6e616d65," deletes the process's rows of other names,
- * and writes the number into the rest
- *   CLUSTER LOCK LIST                          returns each process and its greatest number
- *   CLUSTER LOCK CLEAR  process, number        deletes the process's rows up to this number
+ * A lock's value is its holder (a node's process and a connection), followed by a number that the
+ * process raises at each renewal.
  *
- * All values are parameters. Any user may run these, since the locks are only advisory.
+ *   TAKE   name, value, old        stores `value` if the lock is free, or still has the value `old`
+ *                                  of a dead holder; returns its value after the attempt
+ *   GIVE   name, holder            deletes the lock if its value begins with `holder`
+ *   SEE    name                    returns the lock's value
+ *   RENEW  process, number, names  deletes the process's locks that are not in `names` (in hex, as
+ *                                  in ",6e616d65,"), and writes the number into the rest
+ *   LIST                           returns each process and its greatest number
+ *   CLEAR  process, number         deletes the process's locks with numbers up to this one
+ *
+ * All arguments are parameters. Any user may run these, since the locks are only advisory.
  *
  * Threads: a worker of the pool.
  */

@@ -54,8 +54,9 @@ struct local_request {
 	/* The protocol has checked the privileges for these statements, which are its own or a
 	 * translation that does more than the client's statement. */
 	bool authorized;
-	bool checked;	     /* the same for a query, whose tables may still have to be resolved */
-	bool uses_rows;	     /* for a client, so it fails while the namespace is LOADING */
+	bool checked; /* the same for a query, whose tables may still have to be resolved */
+	/* It uses tables on a client's behalf, so it fails while the namespace is LOADING. */
+	bool uses_rows;
 	bool defines_shards; /* it is sent by agent/request/per_user/define.h */
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */

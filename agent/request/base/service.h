@@ -64,11 +64,11 @@ struct service_chunks {
 struct service_backup {
 	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_BACKUP */
 	json_t *(*status)(void *ctx);			     /* for RPC_STATUS */
-	/* The group's last shipped entry, from which on the backup needs the log; 0: not known;
-	 * UINT64_MAX: no backup. */
+	/* The last entry of the group that the backup has shipped; it needs the log from there on.
+	 * 0: not known; UINT64_MAX: no backup. */
 	uint64_t (*needs)(void *ctx, uint32_t group);
-	/* Changes of the last so many ms may not be shipped. 0: no backup; UINT64_MAX: not known.
-	 */
+	/* The backup's lag: changes that are younger than this may not have been shipped yet. 0: no
+	 * backup; UINT64_MAX: not known. */
 	uint64_t (*lag_ms)(void *ctx);
 	bool (*copies)(void *ctx); /* is this node making a base copy? */
 	void *ctx;
@@ -105,7 +105,8 @@ struct service {
 	uint32_t groups_n;
 	uint64_t started_ms;
 	const atomic_bool *stopping;
-	const atomic_bool *recovered; /* the member list does not yet say that this node is alone */
+	/* Set after `droverd recover`, until the member list has only this node. */
+	const atomic_bool *recovered;
 	struct service_ports ports;
 
 	struct hub *hub;

@@ -3,8 +3,9 @@
  * common/proto/queue_frames.h.
  *
  * Only the last frame can be torn, and it was never acknowledged. An invalid frame before a valid
- * one, or before the offset in the seal, is damage, and the node does not start. The seal has no
- * sync of its own, so after a power failure it may lack the last frame until the file is loaded.
+ * one, or before the offset in the seal, is damage, and the node does not start. The seal is a
+ * record at the end of the file that says how far the frames were synced. It has no sync of its
+ * own, so after a power failure it may not cover the last frame until the file is loaded.
  *
  * Threads: one at a time.
  */

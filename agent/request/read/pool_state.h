@@ -38,10 +38,11 @@ struct read_pool {
 	uint64_t taken; /* number of jobs taken so far */
 	uint64_t moves; /* number of stores that changed directory */
 	bool stop;
-	unsigned readers;		    /* number of permanent workers */
-	struct pool_worker workers[PLACES]; /* the permanent ones first; the foreman adds others */
-	unsigned busy;			    /* workers with a job */
-	unsigned streaming;		    /* workers that are not counted in `busy` */
+	unsigned readers; /* number of permanent workers */
+	/* The permanent ones first; the thread `foreman` starts others when needed. */
+	struct pool_worker workers[PLACES];
+	unsigned busy;	    /* workers with a job */
+	unsigned streaming; /* workers that are not counted in `busy` */
 	struct result_streams streams;
 	pthread_t foreman;
 	pthread_cond_t crowded;

@@ -26,9 +26,11 @@ void health_look(struct service *svc, struct health *ret_health);
 
 /* May requests be sent to this node? HTTP's health routes and `droverd --health` say the same. */
 bool health_ready(const struct health *h);
-/* "offline", "waiting", "failing", "read_only", or `fine`. */
+/* The state in one word: "offline", "waiting" (for a leader), "failing" (not `able`), "read_only",
+ * or else the string `fine`. */
 const char *health_word(const struct health *h, const char *fine);
-/* {"status":"ok","ready":true}, for the status. Not ready either: "starting" and "stopping". */
+/* {"status":"ok","ready":true}, for the status. "status" is from health_word(), or is "starting" or
+ * "stopping"; in these two states the node is not ready. */
 json_t *health_json(struct service *svc);
 
 /* Has this member, or this node itself, only notes as problems? Also true if nothing is known. */

@@ -23,7 +23,9 @@ void lag_look(struct service *svc, struct lag_scene *ret_scene);
 
 struct lag {
 	uint64_t entries;
-	double ms;	    /* age of the oldest such entry, or time since a leader was heard */
+	/* Age of the oldest committed entry that the node lacks, or time since a leader was
+	 * heard. */
+	double ms;
 	uint64_t silent_ms; /* time without a message from a leader; 0: one is heard */
 };
 /* For how long no leader of the group was heard; 0 if that is not longer than an election. */

@@ -24,7 +24,7 @@ enum disk_growth {
 /* All zeros: nothing is measured, and there is no limit. */
 struct disk_budget {
 	atomic_bool measured;
-	atomic_bool scarce;    /* the node is returning log segments and SQLite's WALs */
+	atomic_bool scarce;    /* space is low, so the node frees log segments and SQLite's WALs */
 	atomic_bool exhausted; /* little is left of its reserve */
 	atomic_bool stopped;   /* it accepts no write at all */
 	_Atomic enum disk_growth growth;

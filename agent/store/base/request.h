@@ -70,12 +70,16 @@ struct store_request {
 	uint64_t duplicate_of;
 	/* Out, steps of a transaction: the answer contains only committed data; send it at once. */
 	bool settled;
-	bool early;	/* … with index 0 (transaction/early.h) */
-	bool changed;	/* … and the transaction has changed rows: COMMIT makes an entry */
+	/* With `settled`: the answer is right even if pending entries are lost, and is sent with
+	 * index 0 (transaction/early.h). */
+	bool early;
+	bool changed;	/* the transaction has changed rows, so COMMIT makes an entry */
 	struct buf ids; /* out: transaction/generated.h; zeros at first; the caller frees it */
 	/* How long it took to apply a large transaction's writes again; 0: that was not needed. */
 	uint64_t resumed_us;
-	bool lacks_space; /* this and space_waits: see run/budget.h */
+	/* The disk has too little space for the write; `space_waits` counts how often it was
+	 * deferred for that (run/budget.h). */
+	bool lacks_space;
 	unsigned space_waits;
 	/* Out: the request takes too long to let others wait. If `offload` is set, call
 	 * store_offload_run(), else store_transaction_read(). If it shared a read transaction with

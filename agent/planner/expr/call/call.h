@@ -61,8 +61,9 @@ bool call_special(struct emit *m, const struct ast *x, struct typed *ret);
 const struct term *window_definition(struct emit *m, const struct ast *window);
 struct typed window_resolve(struct emit *m, const struct ast *x);
 
-/* Lets the statement fail if an argument of a JSON function is invalid. `role` begins with a letter
- * of my_sure_json(). */
+/* Makes the statement fail if an argument of a JSON function is invalid. The first letter of `role`
+ * says what it must be: d a document, m 'one' or 'all', p a path, 1 a path to one value, r a path
+ * to a member, i a path to an array's element, - anything. */
 struct typed call_json_sure(struct emit *m, struct typed t, const char *role);
 struct typed call_json_argument(struct emit *m, const struct ast *x, unsigned place,
 				struct typed t);
