@@ -17,9 +17,11 @@
  *
  * From nodes:
  *
- *   survey "epoch", "digest", and "incidents" if they have changed. Returns "problems", "hears",
- *          "led", "leads", "active", "claims", and "incidents" if the digests then differ.
- *   stopping
+ *   survey    has "epoch", the "digest" of the sender's incidents, and the "incidents" if they have
+ *             changed. Returns "hears", the ids of the members that the receiver hears; "problems",
+ *             "led", "leads", "active" and "claims", as in struct surveyed (decider.h); and its
+ *             "incidents" if the digests still differ after merging.
+ *   stopping  announces the sender's orderly stop
  *
  * Threads: "alerts" runs the rounds, "alerts-post" makes one request, and "alerts-call" serves one
  * RPC. Nothing waits for them, not even a shutdown.

@@ -33,7 +33,7 @@ struct surveyed {
 	char name[LINK_NAME_MAX];
 	enum member_role role;
 	bool responds;
-	bool heard;	 /* by a node that responds */
+	bool heard;	 /* some node that responds to the survey hears this one */
 	bool restarting; /* it has recently announced an orderly stop */
 	/* From its response: */
 	bool active; /* it runs rounds for the same webhook */

@@ -19,9 +19,11 @@
 enum incident_sent { SENT_NOTHING, SENT_FIRING, SENT_RESOLVED };
 
 struct incident_cause {
-	unsigned kind;	  /* of conditions.h */
-	uint32_t subject; /* by the kind's scope: the node, 0, or `about` */
-	uint32_t node;	  /* the node that is down, or that reported the problem */
+	unsigned kind; /* of conditions.h */
+	/* Tells incidents of one kind apart. By the kind's scope, it is the node's id (PER_NODE), 0
+	 * (PER_CLUSTER) or the problem's `about` (PER_SUBJECT). */
+	uint32_t subject;
+	uint32_t node; /* the node that is down, or that reported the problem */
 	char node_name[LINK_NAME_MAX];
 	char detail[PROBLEM_TEXT_MAX], remedy[PROBLEM_TEXT_MAX];
 };

@@ -40,8 +40,8 @@ void backup_report_target(struct backup_report *r, const json_t *target); /* NUL
 /* For a target that was read from group 0, with `writes` as it was before the read. Returns false,
  * and changes nothing, if a target was written meanwhile. */
 bool backup_report_read_target(struct backup_report *r, const json_t *target, uint64_t writes);
-/* The same two for the reason why there is no target: "disabled", "restored" or "permanent". The
- * first two are a problem. */
+/* The same two for the reason why there is no target: "disabled", "restored" or "permanent".
+ * "disabled" and "restored" are reported as a problem. */
 void backup_report_off(struct backup_report *r, const char *reason);
 bool backup_report_read_off(struct backup_report *r, const char *reason, uint64_t writes);
 /* Ignores fields whose "enabled_us" is not that of the current target. */

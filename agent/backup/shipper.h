@@ -7,8 +7,8 @@
  *   2. stores the entries up to the second indexes, each after the chunks that it names;
  *   3. stores the inventory, which makes the first time restorable.
  *
- * The groups are confirmed one after another, so the first indexes may have a write without an
- * earlier one in another group. The second indexes have all those
+ * The groups are confirmed one after another, so the first set of indexes may include a write but
+ * miss an earlier write in another group. The second set includes all such earlier writes
  * (agent/backup/repository/extract.h).
  *
  * If only the time has changed, step 3 merely checks that the stored inventory is still there. The

@@ -101,7 +101,8 @@ void shipper_task_plan(struct shipper *s);
 int shipper_task_start(struct shipper *s, struct err *e);
 /* Stops the task, waits for it and discards its results. */
 void shipper_task_cancel(struct shipper *s);
-/* The same because of a gap, which counts as a failure of a base copy. */
+/* The same when log entries were compacted before they could be shipped. A base copy that this
+ * stops counts as failed. */
 void shipper_task_abandon(struct shipper *s);
 /* A failure sets the retry time, and a repeated one also f->error. A success clears *f. */
 void shipper_note_outcome(struct shipper_failure *f, const struct err *outcome, const char *what);

@@ -26,14 +26,18 @@ enum {
 enum condition_scope {
 	PER_NODE,
 	PER_CLUSTER,
-	PER_SUBJECT, /* those with the same `about`; they move with the leadership */
+	/* Reports with the same `about`, from any node: the reporting node changes with the
+	 * leader. */
+	PER_SUBJECT,
 };
 
 /* When a condition is only a symptom of another incident. */
 enum condition_symptom {
 	SYMPTOM_NEVER,
 	SYMPTOM_OF_OUTAGE, /* while a voter or learner is down */
-	SYMPTOM_OF_NODE,   /* while its node recovers, or is stopped by an earlier kind */
+	/* While its node has an open incident for being down, or has a problem of grade
+	 * PROBLEM_STOPS that comes earlier in enum problem_kind. */
+	SYMPTOM_OF_NODE,
 };
 
 extern const struct condition_row {

@@ -23,7 +23,9 @@ struct heal {
 	/* Private: */
 	/* Chunks with too few copies, and without any, at the last look. Reports use FS_INFO. */
 	uint64_t missing, lost;
-	uint64_t situation; /* changes when it may be worth looking again */
+	/* A hash of the nodes' states and of the counts of missing and lost chunks. When it
+	 * changes, another scan may be worthwhile. */
+	uint64_t situation;
 	struct decide_urgent *urgent;
 	size_t next;
 	uint64_t looked_ms, rest_ms;

@@ -15,7 +15,9 @@ struct chunk_owner {
 	char name[SQL_NAMESPACE_MAX];
 	uint64_t volume;
 	uint32_t copies;
-	struct fs_info info; /* the settings; chunk_owners_update adds `gone` if trash_hours is 0 */
+	/* The file system's settings. If trash_hours is 0, chunk_owners_update also reads its
+	 * counts, such as `gone`, the chunks that await deletion. */
+	struct fs_info info;
 };
 
 struct chunk_owners {

@@ -81,8 +81,9 @@ struct loop_options {
 	struct preferences *preferences;
 	struct features *features;
 	struct pace *pace;
-	const atomic_bool *stopping;  /* the node is shutting down in order */
-	const atomic_bool *recovered; /* the member list does not yet say that this node is alone */
+	const atomic_bool *stopping; /* the node is shutting down in order */
+	/* Set after a forced recovery (recover.h), until the member list names only this node. */
+	const atomic_bool *recovered;
 	struct loop_ports ports;
 };
 

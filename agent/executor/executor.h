@@ -157,8 +157,9 @@ void executor_repair(struct executor *s, struct executor_repair *r);
 
 /* Any thread: the index up to which this node has applied the group's log. */
 uint64_t executor_applied(struct executor *s);
-/* Any thread: the highest index that can be applied with the entries up to last_index. The result
- * falls once the executor finds that they end within a write of several entries. */
+/* Any thread: the highest index that can be applied with the entries up to last_index. That is
+ * last_index, until the executor finds that they end within a write of several entries; then it is
+ * the applied index. */
 uint64_t executor_applicable(struct executor *s, uint64_t last_index);
 /* Any thread: has it been busy with other leaders' entries for long, without reading its mail? */
 bool executor_is_replaying(struct executor *s);

@@ -81,7 +81,8 @@ struct executor_digest {
 	size_t rows_n;
 };
 
-/* A large transaction keeps the writer (executor_turn.c). */
+/* A turn: a period in which a large open transaction keeps the writer connection, so that its
+ * changes need not be reapplied for each statement (executor_turn.c). */
 struct executor_turn {
 	uint64_t until_us; /* 0: none does */
 	uint64_t ns, client;
@@ -162,11 +163,12 @@ struct executor {
 	/* The next entry to apply is part of an incomplete request (agent/wal/decided.h). */
 	bool undecided;
 	struct executor_turn turn;
-	struct job_list reserving; /* those with AWAITS_RANGES */
-	struct job_list locked;	   /* wait for rows that open transactions have changed */
-	uint64_t ended;		   /* number of ended transactions when these were last tried */
-	struct job_list waiting;   /* wait for their index */
-	uint64_t sweep_ms;	   /* when the deadlines of `waiting` were last checked */
+	/* Jobs that wait for an entry to reserve AUTO_INCREMENT numbers (AWAITS_RANGES). */
+	struct job_list reserving;
+	struct job_list locked;	 /* wait for rows that open transactions have changed */
+	uint64_t ended;		 /* number of ended transactions when these were last tried */
+	struct job_list waiting; /* wait for their index */
+	uint64_t sweep_ms;	 /* when the deadlines of `waiting` were last checked */
 	bool want_flush;     /* flush as soon as nothing is in progress; no new batch until then */
 	bool reads_wait;     /* some of `waiting` wait only for a flush */
 	bool snapshots_wait; /* some of `waiting` wait only for a checkpoint */

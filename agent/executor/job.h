@@ -71,14 +71,18 @@ struct job {
 	uint64_t index;	     /* must be applied (WAL: committed) before the job continues */
 	uint64_t arrived_us; /* monotonic, like deadline_ms */
 	uint64_t deadline_ms;
-	uint32_t age_ms;     /* when it arrived, if it was sent again (common/proto/resend.h) */
-	bool resolved;	     /* the namespace was looked up in an up-to-date namespace list */
-	bool may_be_loading; /* don't forward it until `resolved` (request/base/loading.h) */
-	bool unplaced;	     /* its statements may name another namespace than sql.namespace */
-	bool linearizable;   /* a read for which the namespace's name must be current too */
+	/* If the request was sent again (common/proto/resend.h): the time from its first attempt to
+	 * its arrival here. Otherwise 0. */
+	uint32_t age_ms;
+	bool resolved; /* the namespace was looked up in an up-to-date namespace list */
+	/* Its namespace seemed to have ACCESS = 'LOADING' (request/base/loading.h), so the job is
+	 * not forwarded until it is `resolved`. */
+	bool may_be_loading;
+	bool unplaced;	   /* its statements may name another namespace than sql.namespace */
+	bool linearizable; /* a read for which the namespace's name must be current too */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
-	bool reads_detail;	  /* as in the request that arrived */
+	bool reads_detail;	  /* the sender can decode sql_answer.detail */
 	struct buf own;		  /* holds a rewritten request; sql points into it */
 	struct sql_writer writer; /* into `own` */
 	struct buf restated;	  /* if it is not empty, it replaces the request that arrived */
@@ -105,7 +109,9 @@ struct job {
 		uint64_t from, count, bytes_max;
 		bool optional_items; /* the requester can read them */
 	} wal;
-	uint64_t last_sized; /* system.tables: the last namespace that it has waited for */
+	/* A query of system.tables waits for each namespace to become readable, in order of id.
+	 * This is the id of the last one that it has waited for. */
+	uint64_t last_sized;
 	/* TRANSFER: */
 	uint32_t target;
 	/* MEMBER, JOIN: owned */

@@ -31,7 +31,7 @@ struct event_summary {
 	sem_t *_Atomic wake; /* if not NULL, it is posted when `any` becomes true */
 };
 
-/* Takes the row of EVENT_SUMMARY_SELECT. Returns an int for store_select. */
+/* Takes the row of EVENT_SUMMARY_SELECT. It is a row callback for store_select. */
 int event_summary_row(void *summary, const struct value *v, unsigned n);
 
 #endif

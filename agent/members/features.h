@@ -169,7 +169,7 @@ int features_new(struct features **ret_features, const struct features_options *
 void features_peers(struct features *f, struct peers *peers);
 
 /* Takes a row of FEATURES_SELECT that group 0 has applied and committed; group 0's thread. ctx: the
- * features. An int for store_select. */
+ * features. It is a row callback for store_select. */
 int features_row(void *ctx, const struct value *v, unsigned n);
 
 /* The same, when a write by this node found the level committed. Any thread. */

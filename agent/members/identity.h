@@ -16,8 +16,9 @@
  *
  * A node that knows no incarnation passes the last two checks, since it may be emptied or behind.
  * But it may also be founding a new cluster, which a node left over from the old one could take
- * over. So founders announce their tokens, the row lists those that took part in its cluster, and
- * other founders are refused. The row is identity_put, followed by the tokens as varints.
+ * over. So founders announce their tokens (random numbers, see identity_files.h), the row lists
+ * those that took part in its cluster, and other founders are refused. The row is identity_put,
+ * followed by the tokens as varints.
  *
  * Threads: any, unless noted.
  */
@@ -49,7 +50,7 @@ uint64_t identity_founder(struct identity *id);
 bool identity_is_stranger(struct identity *id, uint64_t founder);
 
 /* Takes a row of IDENTITY_SELECT that group 0 has committed; group 0's thread. ctx: the identity.
- * Ends the process if the row is of another cluster. An int for store_select. */
+ * Ends the process if the row is of another cluster. It is a row callback for store_select. */
 int identity_row(void *ctx, const struct value *v, unsigned n);
 
 /* Brings the labels up to date. A failure is logged, and the next call tries again. Returns true

@@ -30,7 +30,8 @@ struct trust_options {
 	struct member_list *members;
 	struct users *users;
 	struct problems *problems;
-	const atomic_bool *recovered; /* set until the member list names this node alone */
+	/* Set after a forced recovery (recover.h), until the member list names only this node. */
+	const atomic_bool *recovered;
 	/* Called on any thread, from the first link on. is_up: is this peer connected? is_in_use:
 	 * is it still a member of some group, although the list says it was removed? */
 	bool (*is_up)(void *ctx, uint32_t id);

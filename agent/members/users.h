@@ -23,7 +23,8 @@
  * An account has one role for all namespaces, which may be `none`. Each row of `grants` adds a set
  * of privileges (common/proto/privileges.h) in one namespace, or in all of them (USERS_EVERYWHERE).
  * Hosts, rows for all namespaces and sets other than roles are written only with
- * FEATURE_PRIVILEGES. With FEATURE_APPLICATIONS, `grants.namespace` may be a table's place.
+ * FEATURE_PRIVILEGES. With FEATURE_APPLICATIONS, `grants.namespace` may name a table, as
+ * "namespace.table".
  *
  * users_check takes about 50 ms of CPU for each of an account's passwords when a password is wrong,
  * and the first time it is right. A right password is then remembered in memory, hashed with a key
@@ -78,8 +79,8 @@ int users_new(struct users **ret_users, const struct agent_conf *conf, struct er
 void users_free(struct users *u);
 
 /* After group 0 has applied up to `index`: call begin, then row for each row of USERS_SELECT, then
- * end. One thread at a time. users_row returns an int for store_select. Keys do not go back to an
- * older state when index falls. */
+ * end. One thread at a time. users_row is a row callback for store_select. Keys do not go back to
+ * an older state when index falls. */
 void users_begin(struct users *u);
 int users_row(void *users, const struct value *v, unsigned n);
 void users_end(struct users *u, uint64_t index);
@@ -174,7 +175,9 @@ json_t *users_json(struct users *u, const char *only);
 struct login_secret {
 	size_t n; /* 0: there is no password */
 	uint8_t bytes[LOGIN_PASSWORDS * LOGIN_SECRET_BYTES + LOGIN_LINEAGE_BYTES];
-	bool exported; /* it describes both passwords of an account, also if it has only one */
+	/* It is another drover cluster's stored form, so it replaces both passwords of an account,
+	 * even if it contains only one. */
+	bool exported;
 };
 void users_secret(struct users *u, const char *account, struct login_secret *ret_secret);
 

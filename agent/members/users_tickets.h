@@ -1,4 +1,5 @@
-/* The secret behind the tickets of proxies' sessions, which is the key of HTTP tokens.
+/* The secret with which nodes seal (sign) the tickets that let a proxy move a session to another
+ * node (agent/mysql/wire/ticket.h). It is also the key that signs HTTP tokens.
  *
  * When that is replaced, sessions must still be able to move. So a node seals with the previous
  * secret until the others have had time to apply the new one, and accepts both until all sessions

@@ -1,5 +1,5 @@
-/* Keeps statistics up to date: on a group's leader, requests the sweeps that its store wants
- * (agent/store/run/statistics.h), one at a time.
+/* Keeps statistics up to date: on a group's leader, requests a sweep, which samples changed tables,
+ * for each namespace that is due for one (agent/store/run/statistics.h), one at a time.
  *
  * Threads: the background's.
  */

@@ -12,7 +12,8 @@ struct service;
  * the group's files do not yet hold durably are kept, and so are entries after the index of a copy
  * that is being received. Entries that the continuous backup or an export has not shipped may take
  * another wal_unshipped_bytes, if the disk has plenty of space. While disk space is scarce
- * (disk_watch.h), every full segment is removed that neither these nor a member needs.
+ * (disk_watch.h), every full segment is removed unless its entries are kept for one of these
+ * reasons, or a member still needs them.
  *
  * Returns true if a checkpoint would allow more to be removed. */
 bool compact(struct service *svc);

@@ -37,8 +37,8 @@ struct node {
 	struct repair *_Atomic repair;
 	struct live_stats *live_stats; /* NULL in a simulated node */
 	atomic_bool stopping;
-	atomic_bool
-		recovered; /* the member list does not yet say that this node is alone: recover.h */
+	/* Set after a forced recovery (recover.h), until the member list names only this node. */
+	atomic_bool recovered;
 };
 
 /* Opens the data, joins the cluster, and serves until node_stop. The conf must outlive the node. */

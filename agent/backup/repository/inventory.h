@@ -36,7 +36,8 @@ struct inventory_base {
 	uint64_t bytes, chunks;
 	uint64_t log_bytes; /* shipped until the next base */
 	uint64_t missing;   /* chunks that could not be read, for the copy or for that log */
-	uint64_t sessions;  /* store.sessions of the node, on which digests depend */
+	/* The copying node's setting store.sessions. Digests are comparable only if it is equal. */
+	uint64_t sessions;
 	uint64_t index[INVENTORY_GROUPS_MAX];
 };
 

@@ -34,7 +34,8 @@ struct definitions *definitions_get(struct definitions **all, struct service *sv
 /* NULL: there is no event of this version. */
 const struct defined_event *definitions_find(const struct definitions *d, const char *version);
 /* Drops the event, unless the database's schema has changed since it was read. With `keeps`, the
- * definition stays, and the write only carries an origin that disables the event in an export. */
+ * definition stays, and the write changes nothing: it only logs ALTER EVENT ... DISABLE as its
+ * original statement (common/proto/origin.h), which disables the event in an export. */
 int definitions_complete(struct definitions *d, struct service *svc, const struct event *event,
 			 bool keeps, struct err *e);
 /* Frees those that were not used since the last call. */

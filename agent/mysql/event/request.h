@@ -17,7 +17,7 @@ int event_request(struct service *svc, const struct sql_request *head, const cha
 /* A statement of agent/request/admin/event_rows.h. Returns its result, which is a JSON null if it
  * has none; NULL: the request has failed, but may have taken effect. */
 json_t *event_request_rows(struct service *svc, const char *sql, json_t *take_param);
-/* The same for UPDATE or CLAIM of a row that LIST has returned. */
+/* The same for CLUSTER EVENT UPDATE or CLAIM, of a row that CLUSTER EVENT LIST has returned. */
 json_t *event_request_change(struct service *svc, const char *sql, const json_t *row,
 			     json_t *take_expect, json_t *take_set);
 /* Waits until the semaphore is posted, or for that long. */

@@ -10,8 +10,8 @@
  *   - A run begins only after its claim is committed. The claim records the occurrence, and fails
  *     if another was made since the row was read. So no occurrence runs twice, whatever the clocks
  *     show and whichever nodes take themselves for the leader.
- *   - Nothing is claimed while the event's last run is alive. A run whose beat has not changed for
- *     SCHEDULER_LOST_MS is recorded as lost, and not repeated.
+ *   - Nothing is claimed while the event's last run is alive. A run that has not renewed its claim
+ *     for SCHEDULER_LOST_MS is recorded as lost, and not repeated.
  *   - Of several occurrences that are overdue, only the latest runs.
  *   - Nothing runs that was due while its database's ACCESS was not READ_WRITE.
  *

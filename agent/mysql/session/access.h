@@ -15,7 +15,7 @@
 /* The account whose privileges apply now, and its role. */
 const char *access_account(const void *session);
 enum link_role access_role(const void *session);
-/* Those on the database or any of its tables; "*": those for all databases. */
+/* The account's privileges on the database or any of its tables; "*": those for all databases. */
 uint32_t access_privileges(const void *session, const char *database);
 permission_lookup access_lookup;
 struct grant *access_grants(void *session, const char *table, size_t *ret_n);

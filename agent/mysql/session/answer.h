@@ -17,9 +17,11 @@ bool answer_take_here(struct mysql_session *s);
 /* Fails the statement with the answer's error. */
 void answer_fail(struct mysql_session *s, const struct sql_answer *a);
 
-/* `r` has the values of run.d.names; DO has none. */
+/* Completes SET or SELECT ... INTO: assigns the values in `r` to the variables in run.d.names. A DO
+ * statement names no variables. */
 void answer_set(struct mysql_session *s, const struct sql_result *r);
-/* The same for run.d.assigned. */
+/* Stores the values in `r` in the variables that the statement has assigned while it ran
+ * (run.d.assigned). */
 void answer_assigned(struct mysql_session *s, const struct sql_result *r);
 /* FOUND_ROWS() for a result of so many rows; negative if it is not known. */
 int64_t answer_found_rows(const struct mysql_session *s, uint64_t rows_n);

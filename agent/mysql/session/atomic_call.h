@@ -4,17 +4,18 @@
  * As in MySQL, a function's queries of the tables that it writes are locking reads.
  *
  * The first write, locking read or savepoint in a function begins a unit, which ends with the
- * statement that called the outermost function. Outside a transaction the unit is one, at READ
- * COMMITTED, so that it keeps its row locks but gets no error 1213 for what it has read. Inside it
- * is a savepoint. The unit of LOAD DATA lasts from its first batch to the end of the file.
+ * statement that called the outermost function. Outside a transaction the unit is a transaction of
+ * its own, at READ COMMITTED, so that it keeps its row locks but gets no error 1213 for what it has
+ * read. Inside a transaction the unit is a savepoint. The unit of LOAD DATA lasts from its first
+ * batch to the end of the file.
  *
  * Invariant: the caller, which may be a routine's handler, learns the statement's outcome only
  * after the unit has been committed or undone. If the commit fails, that is the outcome. If
  * the savepoint can be neither released nor rolled back to, the whole transaction is rolled back.
  *
- * A transaction cannot span databases, so a unit that is one ends early at a write to another. A
- * schema change commits it early too. If the statement then fails, its error says so.
- * Functions have no units below feature level 3.
+ * A transaction cannot span databases, so a unit that is its own transaction ends early at a write
+ * to another database. A schema change commits it early too. If the statement then fails, its error
+ * says so. Functions have no units below feature level 3.
  *
  * Threads: the session's loop.
  */

@@ -6,7 +6,8 @@
 
 struct mysql_session;
 
-/* For the request. `found`: the client counts rows that an UPDATE found. */
+/* The request flags that make the store report these numbers. `found`: the client counts the rows
+ * that an UPDATE matched, not only those that it changed. */
 uint32_t counts_flags(const struct plan *d, bool found);
 /* Adds the effects of the plan's statement `at`, from 1, to *sum, and its warnings to the
  * session's.

@@ -1,6 +1,6 @@
-/* Error 4025 names the table, and errors 1451 and 1452 the constraint, as far as it is known:
- * SQLite does not report which one failed, so it is named only if the statement could have violated
- * no other.
+/* Adds names to constraint errors: the table to 4025 (CHECK), and the constraint to 1451 and 1452
+ * (foreign keys). SQLite does not report which foreign key failed, so it is named only if the
+ * statement could have violated no other.
  *
  * Threads: the session's loop.
  */

@@ -1,8 +1,9 @@
 /* A transaction that has been rolled back without its client's consent, and what the client's next
  * statements get.
  *
- * In MySQL only a write, a locking read or a commit can fail with 1213, so applications do not take
- * that error from anything else as the end of their transaction. They may log it and go on.
+ * In MySQL only a write, a locking read or a commit can fail with 1213 (deadlock), so applications
+ * do not take that error from anything else as the end of their transaction. They may log it and go
+ * on.
  *
  * INVARIANT: no later statement of a lost transaction that wrote or locked takes effect. The
  * session stays in the transaction, and each statement that uses a table or a savepoint fails,
@@ -21,9 +22,10 @@ struct mysql_session;
 enum loss {
 	LOSS_NONE,
 	LOSS_READS,
-	LOSS_DUMP, /* of a consistent snapshot: it outlasts its errors, since dump tools may go on
-		    */
-	LOSS_WORK, /* it wrote or locked */
+	/* The lost transaction only read a consistent snapshot. Its first error does not end it,
+	 * since dump tools may ignore the error and go on reading. */
+	LOSS_DUMP,
+	LOSS_WORK,	/* it wrote or locked */
 	LOSS_UNCERTAIN, /* the same, during a command that may have committed it */
 };
 

@@ -12,7 +12,8 @@ struct mysql_session;
 
 void named_prepare(struct mysql_session *s, const struct ast *x);
 void named_execute(struct mysql_session *s, const struct ast *x);
-/* `r` has the values of their expressions; the statement begins again. */
+/* `r` has the values of the expressions in a PREPARE or EXECUTE, which had to be evaluated by a
+ * query first. That statement then begins again. */
 void named_evaluated(struct mysql_session *s, const struct sql_result *r);
 void named_deallocate(struct mysql_session *s, const struct ast *x);
 

@@ -1,4 +1,5 @@
-/* The non-locking reads of a transaction with an isolation level, and their log.
+/* The non-locking reads of a transaction with an isolation level, and the log of those reads, by
+ * which the leader can check that what they saw has not changed.
  *
  * Until the transaction writes or locks, they run on this node: on its snapshot (read_views.h), or
  * as linearizable reads at READ COMMITTED. After that they go to the leader, unless the snapshot
@@ -28,8 +29,8 @@ struct read_log {
 
 /* Is run.d such a read? `locks`: it has a locking clause that takes effect. */
 bool nonlocking_reads_include(const struct mysql_session *s, bool locks);
-/* Call with the answer to a request with SQL_NONLOCKING. true: the statement goes on, or has
- * failed. */
+/* Call with the answer to a request with SQL_NONLOCKING. true: it is not the result for the client,
+ * and the statement has been retried or failed. */
 bool nonlocking_reads_go_on(struct mysql_session *s, const struct sql_answer *a);
 /* Whether the client may have learnt something about rows: from a result, its first parts, or some
  * errors. */

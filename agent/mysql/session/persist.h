@@ -1,9 +1,9 @@
 /* SET PERSIST and RESET PERSIST: changes the variables that the cluster stores
  * (agent/request/admin/variable_rows.h).
  *
- * A change is committed first. The statement then waits until every member has applied it, so
- * that the next connection sees it at any node and through any proxy. A member that does not
- * confirm in time gets a warning, and applies the change when it catches up.
+ * A change is committed first. The statement then waits until every member has applied it, so that
+ * the next connection sees it at any node and through any proxy. If a member does not confirm in
+ * time, the client gets a warning, and the member applies the change when it catches up.
  *
  * The change is no part of the session's transaction, and may be repeated after a failover.
  *

@@ -20,7 +20,8 @@
 
 #define PLANNING_TEXT_BYTES 32768
 #define PLANNING_INLINE_US 2000
-/* Instead, for a shape that recurs, whose plan would otherwise never be cached. */
+/* Replaces PLANNING_INLINE_US for a statement whose shape recurs, since its plan would otherwise
+ * never be cached. */
 #define PLANNING_REPEATED_US 10000
 
 struct mysql_session;

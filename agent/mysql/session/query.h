@@ -47,22 +47,26 @@ struct query_run {
 	enum purpose purpose;
 	enum purpose waits; /* FOR_CATALOG: the interrupted purpose */
 	struct mysql_prepared *waits_prepared;
-	bool waits_temporary;	   /* it waits for the session's temporary tables */
-	bool waits_changes;	   /* only until this node has the changes (catalogs.h) */
+	bool waits_temporary; /* it waits for the session's temporary tables */
+	/* The statement only waits for this node to apply schema changes (catalogs.h). */
+	bool waits_changes;
 	uint64_t waits_namespace;  /* the database's id */
 	uint64_t waits_index;	   /* the entry that the definitions should include */
 	uint64_t least;		   /* the answer must include this entry */
 	unsigned tries;		   /* how often the statement has begun again */
 	struct table_set vanished; /* databases that it has found to be dropped */
-	bool counted;		   /* in loop_counters.commands */
-	bool plans_whole;	   /* with the leader's definitions (catalogs.h) */
-	bool plans_newest;	   /* not with the definitions of a snapshot (read_views.h) */
-	bool replanned;		   /* once, for the snapshots of several databases */
-	struct buf attached;	   /* sql_request.attached */
-	bool seeks_duplicate;	   /* a retry to name a duplicate key: plan.hides_duplicate */
-	struct buf sql;		   /* the command's text */
-	struct buf texts;	   /* the values of EXECUTE ... USING */
-	struct lexer at;	   /* after the current statement */
+	bool counted;		   /* the statement was counted in loop_counters.commands */
+	bool plans_whole;	   /* plan with the leader's table definitions (catalogs.h) */
+	/* Plan with the newest table definitions, not those of a snapshot (read_views.h). */
+	bool plans_newest;
+	/* This query of several databases was planned again, because its plan may have used
+	 * definitions newer than one of its snapshots. If that recurs, it fails. */
+	bool replanned;
+	struct buf attached;  /* sql_request.attached */
+	bool seeks_duplicate; /* a retry to name a duplicate key: plan.hides_duplicate */
+	struct buf sql;	      /* the command's text */
+	struct buf texts;     /* the values of EXECUTE ... USING */
+	struct lexer at;      /* after the current statement */
 	size_t left;   /* from the beginning of the current statement to the end of the text */
 	struct plan d; /* the current statement */
 	bool binary;
@@ -75,7 +79,9 @@ struct query_run {
 	struct local_request local;
 	uint32_t node; /* local_request.node */
 	enum sql_step step;
-	uint64_t snapshot_client; /* the step is a snapshot's (read_views.h); 0: the session's */
+	/* The client id of the snapshot that `step` goes to (read_views.h); 0: the step belongs to
+	 * the session's own transaction. */
+	uint64_t snapshot_client;
 	struct client_identity identity;
 	enum after after; /* what follows the end of a transaction */
 	uint32_t flags, limit_ms, wait_ms;

@@ -2,7 +2,7 @@
  * reads (agent/store/transaction/frozen.h).
  *
  *   - A snapshot is taken at the first non-locking read of its database, under a client id of its
- * own. This node holds it, or the leader if this node lacks the data or knows no leader.
+ *     own. This node holds it, or the leader if this node lacks the data or knows no leader.
  *   - After a schema change, queries are planned with the snapshot's table definitions, so that the
  *     change is as invisible as later rows.
  *   - A snapshot is lost when transactions.total_ms passes, or with the node that holds it. No
@@ -11,8 +11,8 @@
  *
  * START TRANSACTION WITH CONSISTENT SNAPSHOT does not say which database will be read: mariadb-dump
  * chooses it afterwards. So it takes a snapshot of each that the user may read. Below feature level
- * 3 these are native transactions, and the first write or locking read promotes one to the
- * session's.
+ * 3 these are whole transactions on the leader (ISOLATION_NATIVE), and the first write or locking
+ * read promotes one to the session's.
  *
  * Its snapshots are taken one after the other. Of two writes to different databases that both
  * commit during the statement, the later may be visible without the earlier. Taking them under
@@ -48,14 +48,18 @@ struct read_view {
 	char database[SQL_NAMESPACE_MAX];
 	enum read_view_state state;
 	uint64_t client, used_ms;
-	uint64_t group, index; /* its newest entry */
-	uint64_t records;      /* it has the rows of so many records of the transaction */
-	bool local;	       /* this node holds it */
+	uint64_t group, index; /* the newest log entry that the snapshot includes */
+	/* So that the transaction sees its own writes, the leader sends their rows to the snapshot.
+	 * This counts the change records whose rows it has been given. */
+	uint64_t records;
+	bool local;	 /* this node holds it */
 	uint32_t holder; /* if not local, the node that holds it; may no longer be the leader */
 	bool unlogged;	 /* the read log is full */
 	struct catalog *catalog; /* NULL: not read yet */
-	bool has_savepoint;	 /* s0, which stands for all that were set before the promotion */
-	char why[200];		 /* the reason why it was lost */
+	/* It has ISOLATION_START_SAVEPOINT, which stands for all savepoints that the client set
+	 * before the snapshot was promoted. */
+	bool has_savepoint;
+	char why[200]; /* the reason why it was lost */
 };
 
 struct read_views {

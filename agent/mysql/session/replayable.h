@@ -12,8 +12,9 @@
  *     routine: the request is refused, and the replay has diverged.
  *   - A replayed command undoes what it did before, and no more. A routine may roll back without
  *     its response showing that, so the command's rollbacks are compared too.
- *   - During a replay the proxy's items stay those of the lost transaction, except for the ticket
- *     and the record. So another node can take over at any time.
+ *   - During a replay the proxy's copy of the session's state stays that of the lost transaction,
+ *     except for the login ticket and the failover record (failover.h). So another node can take
+ *     over at any time.
  *
  * A transaction WITH CONSISTENT SNAPSHOT is not replayed, since its client may depend on when the
  * snapshot was taken. Bounds: REPLAYABLE_VALUES_BYTES_MAX for the values of one command.
@@ -80,8 +81,9 @@ void replayable_stepped(struct mysql_session *s, const struct sql_answer *a);
 
 /* --- for the wire layer --- */
 
-/* Ends a command, after failover_command_ended(). `pinned`: the session is or was. Appends the
- * values of a command that is to be kept. */
+/* Ends a command, after failover_command_ended(). `pinned`: before or after the command, the
+ * session could not move to another node (RELAY_PINNED). Appends the values of a command that is to
+ * be kept. */
 enum relay_replay replayable_end_command(struct mysql_session *s, bool pinned, struct buf *values);
 /* For an idle session: returns RELAY_REPLAY_EXPIRED once, or RELAY_REPLAY_LOST if the transaction's
  * group has a new leader; else 0. */
@@ -90,7 +92,8 @@ enum relay_replay replayable_check(struct mysql_session *s);
  * with `restored` false if that has failed. */
 void replayable_rewind(struct mysql_session *s);
 void replayable_begin(struct mysql_session *s, bool in_transaction, bool restored);
-/* Takes the values for the next command. NULL: their seal is not valid. */
+/* Takes the values for the next command. NULL: the proxy sent values whose seal (a keyed hash) is
+ * not valid. */
 void replayable_expect(struct mysql_session *s, const struct slice *values);
 void replayable_finish(struct mysql_session *s);
 

@@ -35,7 +35,8 @@ struct result_parts {
 uint32_t result_parts_flags(const struct mysql_session *s, uint32_t flags);
 /* Call with each answer of the node, before it is kept. */
 void result_parts_note(struct mysql_session *s, int status, struct slice body);
-/* Passes on the part in run.answer. The session then sends, or submits. */
+/* Passes on the part in run.answer. The session then waits for the client to take it
+ * (SESSION_SENDS), or requests the next part. */
 void result_parts_take(struct mysql_session *s);
 /* Ends the statement with the last answer, which is in run.answer. On the loop's thread. */
 void result_parts_end(struct mysql_session *s);

@@ -2,7 +2,8 @@
  * restore it. After each command, only the items that have changed are encoded.
  *
  * Nodes of different releases exchange them. A new field goes at the end of its item, where older
- * nodes ignore it. scripts/check_saved fails for a field of a session that has no stated fate.
+ * nodes ignore it. scripts/check_saved fails if a field of a session is neither in SESSION_STATUS
+ * nor in its own list of what happens to each field when the session moves.
  *
  * Threads: the one that owns the session.
  */
@@ -15,13 +16,15 @@ struct mysql_prepared;
 struct mysql_session;
 
 enum saved_key {
-	SAVED_TICKET,	     /* belongs to the wire layer */
-	SAVED_RECORD,	     /* failover.h */
-	SAVED_STATUS,	     /* database, counts, options of transactions, warnings */
-	SAVED_VARIABLES,     /* from feature level 5 on, only what they have in common */
+	SAVED_TICKET, /* belongs to the wire layer */
+	SAVED_RECORD, /* failover.h */
+	SAVED_STATUS, /* database, counts, options of transactions, warnings */
+	/* All variables. From feature level 5 on it has only their named_collation, and each
+	 * variable is an item of its own (SAVED_VARIABLE). */
+	SAVED_VARIABLES,
 	SAVED_PREPARED = 16, /* plus the statement's id */
 };
-/* Plus a variable's position, so that setting one does not resend the others. */
+/* A variable's key is this plus its position, so that setting one does not resend the others. */
 #define SAVED_VARIABLE (1ull << 33)
 
 /* An empty value removes the item. */

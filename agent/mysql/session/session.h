@@ -60,7 +60,7 @@ struct session_track {
  * and encoding. Add new ones at the end. scripts/check_saved lists the other fields. */
 #define SESSION_STATUS(X)                                                            \
 	X(bool, read_only, u8)                                                       \
-	X(enum isolation, chosen, u8)	  /* the client's */                         \
+	X(enum isolation, chosen, u8)	  /* the level that the client chose */      \
 	X(bool, next_read_only, u8)	  /* SET TRANSACTION: for one transaction */ \
 	X(enum isolation, next_level, u8) /* 0: not set */                           \
 	X(char[SQL_NAMESPACE_MAX], database, str)                                    \
@@ -89,7 +89,7 @@ struct mysql_session {
 	char account[ACCOUNT_MAX];     /* whose privileges apply (common/proto/account.h) */
 	const char *cipher;	       /* "": not encrypted */
 	struct listed_session *listed; /* in the node's list (sessions.h); NULL once it is lost */
-	uint64_t _Atomic since_ms;     /* since when one side waits for the other */
+	uint64_t _Atomic since_ms;     /* since when the client or the server has been waiting */
 	bool multi_statements, counts_found, local_files; /* the client's options */
 	struct failover *failover;			  /* these two: NULL without a proxy */
 	struct saved *saved;
@@ -122,12 +122,18 @@ struct mysql_session {
 	enum { FAILED_NOT_ONLY, FAILED_ONLY, FAILED_RELEASING } failed;
 	bool has_work; /* it has written or locked */
 	enum loss loss;
-	enum isolation level;	     /* the cluster's: ISOLATION_NATIVE below feature level 3 */
+	/* The isolation level in effect: `chosen`, or ISOLATION_NATIVE below feature level 3 and in
+	 * a replica's offline transaction. */
+	enum isolation level;
 	uint64_t transaction_number; /* identity.transaction when it began */
 	struct read_log read_log;
-	bool answered_early; /* applies to the last step (agent/store/transaction/early.h) */
-	struct err aborted;  /* the statement's error, during a prerequisite */
-	uint64_t opened_ms;  /* when the open transaction first went to the leader */
+	/* The leader answered the last step before what it had seen was committed
+	 * (agent/store/transaction/early.h). */
+	bool answered_early;
+	/* The statement's error, kept while a rollback or a search for the lock's holder runs
+	 * first. */
+	struct err aborted;
+	uint64_t opened_ms; /* when the open transaction first went to the leader */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	char serial_shard[SQL_NAMESPACE_MAX]; /* transaction_check_shard() */
 	uint64_t transaction_client;	      /* of the open transaction */

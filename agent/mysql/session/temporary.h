@@ -36,7 +36,7 @@ void temporaries_leave(struct mysql_session *s);
 bool temporaries_held(const struct mysql_session *s);
 /* Would the session lose anything if other nodes considered it dead? */
 bool temporaries_live(const struct mysql_session *s);
-/* Has the session dropped this one? */
+/* Has the session dropped the table with this hidden name? */
 bool temporaries_dropped(const struct temporaries *t, struct slice stored);
 
 /* The session has, or may have, hidden tables in run.database. false: no memory. */

@@ -17,7 +17,7 @@ uint32_t time_limit_ms(const struct mysql_session *s);
  * max_statement_time applies. */
 uint32_t time_limit_of_request(const struct mysql_session *s);
 /* How long it may wait for locks: NOWAIT, WAIT n, or the session's timeout, but no longer than
- * run.limit_ms. false: the leader may be too old to accept one. */
+ * run.limit_ms. false: the leader may be too old to accept a request with such a limit. */
 bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms);
 /* The request's timeout, if the node's is too short for that wait or for a write's limit; else 0.
  */

@@ -34,8 +34,8 @@ void transaction_enter(struct mysql_session *s);
 void transaction_leave(struct mysql_session *s);
 /* Begins a transaction for the current statement, if autocommit is off and it needs one. */
 void transaction_begin_implicitly(struct mysql_session *s);
-/* Call it before each statement. At a replica that queues writes, a transaction runs there, as a
- * native one (agent/store/merge/branch.h). */
+/* Call it before each statement. At a replica that queues writes, a transaction runs entirely on
+ * that replica, with ISOLATION_NATIVE (agent/store/merge/branch.h). */
 void transaction_choose_place(struct mysql_session *s);
 /* Begins a transaction for atomic_call.h. */
 void transaction_begin_for_call(struct mysql_session *s);

@@ -25,8 +25,8 @@ struct auth_users {
 	void *ctx;
 };
 
-/* Returns the password that the proof matches; else one that it cannot rule out, because that lacks
- * a hash; else the primary one. */
+/* Returns the user's password that the proof matches. If none does, returns one that lacks either
+ * of its two hashes, and so may still be right; failing that, the primary one. */
 const struct login_hashes *auth_choose(const struct auth_user *user, const char *plugin,
 				       const uint8_t *salt, struct slice proof);
 

@@ -48,8 +48,10 @@ struct mysql_conn {
 	bool writable;		       /* the socket accepts more */
 	bool patient;		       /* the socket's timeout follows net_write_timeout */
 	bool drains;		       /* closing, all is written: further input is discarded */
-	atomic_uint away;	       /* CONN_AWAY, and the socket's events since then */
-	bool alone;		       /* no other client was active at its latest request */
+	/* 0 while the loop has the connection. While it is away, with a submitted request or on
+	 * another thread: CONN_AWAY, plus the epoll events that have arrived meanwhile. */
+	atomic_uint away;
+	bool alone;    /* no other client was active at its latest request */
 	bool queries;  /* its latest request only reads, so a disconnection may cancel it */
 	bool answered; /* the thread that had the answer has written the response */
 	struct mysql_conn *done_next;
@@ -71,7 +73,7 @@ struct mysql_conn {
 	bool expects_relay;	 /* the next packet is the proxy's own */
 	struct packet_in relay;
 	struct proxy_tls proxy_tls;
-	bool repeats_login; /* RELAY_IN_LOGIN */
+	bool repeats_login; /* another node began this login (RELAY_IN_LOGIN) */
 
 	struct packet_in in;
 	bool whole;		  /* in.payload is complete, and stays until the session is idle */

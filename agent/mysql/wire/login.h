@@ -12,11 +12,13 @@ void login_change_user(struct mysql_conn *c, struct slice payload);
 bool login_check_transport(struct mysql_conn *c);
 /* The same for a proxy's connection that would take one of those reserved for other clients. */
 bool login_check_proxy_limit(struct mysql_conn *c);
-/* For RELAY_OFFER_TLS. */
+/* Whether the proxy should offer TLS, because some account's clients send their password only over
+ * TLS (RELAY_OFFER_TLS). */
 bool login_needs_proxy_tls(const struct mysql_conn *c);
 /* Takes what a RELAY_PACKET says about the client's TLS. `role`: of the proxy's key. */
 void login_take_proxy_tls(struct mysql_conn *c, const struct relay_message *m, enum link_role role);
-/* Continues after another node's greeting. `in_login`: RELAY_IN_LOGIN. */
+/* Continues after another node's greeting. `in_login`: that node has also sent the client a step of
+ * the login (RELAY_IN_LOGIN). */
 void login_resume(struct mysql_conn *c, const struct ticket *t, bool in_login);
 /* Fills in all but until_s. */
 void login_describe(const struct mysql_conn *c, struct ticket *ret_ticket);

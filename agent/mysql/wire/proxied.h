@@ -5,7 +5,8 @@
  * password or a ticket (ticket.h), and none counts as local. A message that breaks the protocol
  * drops the connection.
  *
- * Below FEATURE_PROXY, and while no user has a password, sessions get no ticket and are pinned.
+ * Below FEATURE_PROXY, and while no user has a password, sessions get no ticket and are pinned:
+ * they cannot move to another node.
  *
  * Threads: the one that owns the session.
  */

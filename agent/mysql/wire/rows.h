@@ -21,7 +21,7 @@
 enum rows_form {
 	ROWS_VERBATIM, /* as they are */
 	ROWS_UNSIGNED,
-	ROWS_ZEROS,   /* in front, up to the width */
+	ROWS_ZEROS,   /* padded with leading zeros to the width */
 	ROWS_BITS,    /* as bytes */
 	ROWS_DECIMAL, /* with all digits of the scale */
 	ROWS_FLOAT,   /* with six digits */
@@ -37,9 +37,10 @@ struct rows_column {
 	bool zeros;	 /* a DECIMAL with ZEROFILL */
 	bool sure;	 /* all values have this type */
 	bool open_scale; /* a DECIMAL whose values keep the digits that they have beyond `scale` */
-	uint8_t most_scale; /* of such values, or of guessed times, in the first part of the result
-			     */
-	bool marks_reals;   /* 5.0, not 5 */
+	/* With open_scale, or for a time whose type was guessed: the most digits after the point
+	 * that any value has in the first part of the result. */
+	uint8_t most_scale;
+	bool marks_reals; /* 5.0, not 5 */
 };
 
 struct wire_rows {

@@ -27,7 +27,7 @@ struct mysql_loop {
 	uint64_t terms;	   /* server.terms at the last sweep */
 	bool polled;	   /* the last round has called epoll_wait() */
 	int events_n;	   /* since then, including returned connections */
-	bool alone;	   /* of the connection with the newest request */
+	bool alone;	   /* the newest request came from the node's only active client */
 	struct awake awake;
 	bool gathers; /* strand_gather() was called; help() does the gathered work */
 	/* Connections whose responses wait for write_unsent(), and since when; still `away`. */
