@@ -7,7 +7,7 @@
  *
  * Steps of transactions over several requests come in the same batches (steps.h). Steps that read a
  * snapshot run first, then requests that may become part of the entry, then steps that write, so
- * that one of their transactions can stay live.
+ * that one of their transactions can keep its writes in SQLite until its next step.
  *
  * A request that needs a page from the disk is undone and runs again after the others, so that the
  * reads of a batch overlap (sqlite/prefetch.h). None of them has been answered, so any order is

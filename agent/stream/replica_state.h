@@ -41,7 +41,9 @@ struct under_way {
 	uint64_t last;
 	uint64_t cost;
 	uint64_t commit_us; /* by the source's wall clock; 0: not known */
-	bool has_part;	    /* it may not be applied before more arrives (agent/wal/decided.h) */
+	/* It has part of a request that spans several entries, and so may have to wait for later
+	 * batches before it is applied (agent/wal/decided.h). */
+	bool has_part;
 };
 
 /* The source's commit index at one time. */
@@ -56,8 +58,9 @@ struct follow {
 	uint64_t last_term; /* of entry next - 1; 0: not known */
 	uint64_t synced, committed;
 	uint64_t persist_id;
-	uint64_t credit; /* total since the subscription began */
-	uint64_t owed;	 /* of applied entries, not returned yet */
+	uint64_t credit; /* total bytes granted to the source since the subscription began */
+	/* Credit for applied entries that has not been granted to the source again yet. */
+	uint64_t owed;
 	uint64_t granted_ms, granted_applied;
 	uint64_t term;
 	uint32_t leader;

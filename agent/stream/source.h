@@ -52,7 +52,8 @@ struct stream_source_options {
 	 * have been removed. NULL: all nodes may. */
 	int (*may_follow)(void *ctx, uint32_t node, unsigned understands,
 			  const struct stream_filter *filter, struct err *e);
-	/* This node's. Replicas of an unrelated one are refused. May be NULL. */
+	/* Returns this node's incarnation. Replicas of an unrelated one are refused. May be
+	 * NULL. */
 	struct incarnation (*incarnation)(void *ctx);
 	void *ctx;
 };

@@ -24,7 +24,8 @@ struct wal_damage {
 
 /* Whether a segment of the log is known to be damaged. */
 bool wal_damaged(struct wal *w, struct wal_damage *ret_damage);
-/* If the current segment is damaged, the next wal_sync that has a spare begins a new one. */
+/* If the current segment is damaged, the next wal_sync that has a spare (a preallocated segment
+ * file) begins a new one. */
 void wal_seal_damaged(struct wal *w);
 /* True once after the last damaged segment has become WAL_DAMAGED_NAME, which the caller removes.
  */

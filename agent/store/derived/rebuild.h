@@ -1,4 +1,6 @@
-/* Rebuilds the derived data of tables (derived.h), and suspends what cannot be rebuilt.
+/* Rebuilds the derived data of tables: generated columns, and the entries of indexes that depend on
+ * this node's libraries (derived.h). What cannot be rebuilt is suspended: its definition is
+ * weakened on this node, so that the stored rows are accepted (schema/suspend.h).
  *
  * All functions run inside the caller's transaction, with c->internal set.
  *

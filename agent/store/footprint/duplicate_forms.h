@@ -1,4 +1,5 @@
-/* The forms of a write that report its duplicates (transaction/duplicates.h). */
+/* Rewrites an INSERT or UPDATE so that it reveals the existing rows whose keys it collides with,
+ * its duplicates (transaction/duplicates.h). Each rewritten statement is called a form. */
 #ifndef DROVER_AGENT_STORE_FOOTPRINT_DUPLICATE_FORMS_H
 #define DROVER_AGENT_STORE_FOOTPRINT_DUPLICATE_FORMS_H
 
@@ -14,7 +15,8 @@ sqlite3_stmt *duplicates_prepare_insert(struct schema *s, const struct statement
 					enum duplicates_form form);
 sqlite3_stmt *duplicates_prepare_update(struct schema *s, const struct statement *st);
 
-/* Adds what a trigger may skip to the footprint. false: no memory. */
+/* Records in the footprint where this trigger may skip rows, as with OR IGNORE. false: no
+ * memory. */
 bool duplicates_read_trigger(struct footprint *f, struct slice sql);
 
 #endif

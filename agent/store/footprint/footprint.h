@@ -59,12 +59,15 @@ struct footprint {
 	bool query;
 	bool simple_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
 	bool ignores;	    /* it may skip rows because of keys */
-	uint32_t given_n;   /* … out of this many in VALUES; 0: the number is not known */
-	bool or_ignore, table_ignores; /* … by OR IGNORE; by a constraint's ON CONFLICT IGNORE */
+	uint32_t given_n;   /* if it `ignores`: the number of rows in VALUES; 0: not known */
+	/* Why it `ignores`: it has OR IGNORE; a constraint has ON CONFLICT IGNORE. */
+	bool or_ignore, table_ignores;
 	bool upserts;
-	sqlite3_stmt *reporting; /* duplicates.h: the form that runs if it `ignores`; or NULL */
-	/* An upsert into a table with several unique keys. It updates the row with one key only if
-	 * no row has an earlier one. */
+	/* If it `ignores`: the rewritten statement that runs instead, and reports the rows that
+	 * were in the way (duplicates.h); or NULL. */
+	sqlite3_stmt *reporting;
+	/* An upsert into a table with several unique keys. It updates a row that matches one of
+	 * these keys only if no row matches an earlier key. */
 	bool chooses;
 	bool skips_locked;
 	bool timed;  /* it reads the clock */
@@ -94,7 +97,7 @@ bool footprint_lists(const struct table_list *list, uint64_t table);
 bool footprint_list_add(struct table_list *list, uint64_t table); /* false: no memory */
 
 /* Runs a finder with its statement's parameters, under the limits of a client's statement. found()
- * gets each row's name, and returns false to stop. */
+ * gets each row's lock name (a hash; schema/relations.h), and returns false to stop. */
 typedef bool footprint_found(void *ctx, uint64_t table, uint64_t row);
 int footprint_find(struct connection *c, sqlite3_stmt *finder, const struct finder_keys *keys,
 		   struct rd params, footprint_found *found, void *ctx, struct err *e);

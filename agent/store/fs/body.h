@@ -2,7 +2,8 @@
  *
  * A file with FS_INLINE is wholly in fs_inline, with exactly its size, and without a row if it is
  * empty. Any other file consists of pieces and holes. When it outgrows FS_INLINE_MAX without being
- * rewritten, its bytes stay in fs_inline, as a piece of session 0.
+ * rewritten, its bytes stay in fs_inline, as a piece whose session id is 0, which marks it as not
+ * being in a chunk.
  *
  * No chunk is ever rewritten: removing data only trims the pieces. Functions change *i, and the
  * caller stores it (fsdb_inode_set).

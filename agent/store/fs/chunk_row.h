@@ -1,5 +1,7 @@
 /* Rows of fs_chunk: which chunks are in use, where they are stored, and which may be deleted.
  *
+ * To name a chunk is to make a piece of a file refer to it. To give it up is to abandon it unused.
+ *
  * A chunk may be deleted when no piece can refer to it any more:
  *   - it has been without pieces for trash_hours. Meanwhile it may be named again, afterwards not
  *     (chunk_row_may_name), and a minute lies between the two, since clocks differ;

@@ -8,10 +8,11 @@
  *   fs_inode    one row for each file, directory, link …; attributes. `parent`: of directories
  *   fs_dentry   the tree: which name in which directory is which inode
  *   fs_inline   contents that are in the metadata
- *   fs_piece    which bytes of a file are in which chunk. Pieces never overlap. Session 0: they are
- *               the same bytes of the file's fs_inline, which was there before it grew
- *   fs_chunk    every chunk that was ever named: how many pieces refer to it, since when none does,
- *               and the nodes that have a copy: "1 3 -2", where -2 has a damaged one
+ *   fs_piece    which bytes of a file are in which chunk. Pieces never overlap. A piece of session
+ *               0 is in no chunk: its bytes are at the same offset in the file's fs_inline row,
+ *               which was there before the file grew
+ *   fs_chunk    every chunk that was ever used: how many pieces refer to it, since when none does,
+ *               and the nodes that have a copy: in "1 3 -2", node 2 has a damaged one
  *   fs_session  the clients that have mounted the file system
  *   fs_held     removed files that a session has open. Session 0: nobody has, and their pieces are
  *               being deleted incrementally (FS_EXPIRE)
@@ -46,7 +47,7 @@ enum fsdb_key {
 	FSDB_RESUMED = 8,   /* since when FS_EXPIRE has run without a gap */
 	FSDB_QUOTA = 9,	    /* in bytes; 0: none */
 	FSDB_USED = 10,	    /* quota.h */
-	FSDB_PURGED = 11,   /* chunks unused since this time are past their trash period */
+	FSDB_PURGED = 11,   /* chunks that were unused by this time are past their trash period */
 	FSDB_RESTORED = 16, /* when it was last restored from a backup */
 };
 

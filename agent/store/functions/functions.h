@@ -72,18 +72,19 @@ extern const struct function_row store_functions[];
  * (common/dump_value.h). */
 extern const struct function_row dumped_functions[];
 /* my_keep(list, rowid) is true and remembers the row for a later statement of
- * the request, where my_kept(list) is '[1,2]', once. my_keep(list) forgets what
- * a failed request has left, and is NULL. There are eight lists.
+ * the request. There my_kept(list) returns the rowids as a JSON array, and empties the list.
+ * my_keep(list) forgets what a failed request has left, and is NULL. There are eight lists.
  * my_fail(literal) ends the statement with that error (common/mysql/condition.h), and
  * precondition_failed() with REASON_PRECONDITION. */
 int functions_register_keep(sqlite3 *db, struct err *e);
-/* my_number(row, table): the next number of an AUTOINCREMENT table for the row, from 1, of an
- * INSERT. A row that was ignored, or changed another one, leaves its number to the next.
- * NULL if the table has triggers: SQLite then numbers the rows. */
+/* my_number(row, table): the AUTOINCREMENT value for a row of an INSERT; `row` counts the
+ * statement's rows from 1. If a row was ignored, or updated an existing one, the next row gets its
+ * value. NULL if the table has triggers: SQLite then numbers the rows. */
 int functions_register_numbering(sqlite3 *db, struct err *e);
-/* my_variable(place, value) sets one of this many slots and returns the value; my_variable(place)
- * reads the slot. A request begins by filling the slots that it uses. Triggers give the name of a
- * setting (local.h) that holds the slot; without one, the variable lasts for the statement. */
+/* my_variable(place, value) sets one of VARIABLES_ASSIGNED_MAX slots and returns the value;
+ * my_variable(place) reads the slot. A request begins by filling the slots that it uses. Triggers
+ * give the name of a setting (local.h) that holds the slot; without one, the variable lasts for the
+ * statement. */
 #define VARIABLES_ASSIGNED_MAX 32
 int functions_register_variable(sqlite3 *db, struct err *e);
 /* For a statement that may be run again. From the mark on, this thread remembers the old values of

@@ -4,8 +4,8 @@
  * my_local(frame, i) reads a register, which is NULL at first. my_local(frame, i, value) sets it
  * and returns NULL. A frame is a name, such as a trigger's. my_found(frame, i, value) does the
  * same, except while the store repeats a statement to look for locks.
- * my_is_direct(change, rowid) is false if a foreign key makes the change, and no statement
- * (agent/planner/rules/cascade.h).
+ * my_is_direct(change, rowid) is false if the row is being changed by the action of a foreign key,
+ * and not by the statement itself (agent/planner/rules/cascade.h).
  *
  * Nothing outlives the statement. Bounds: 256 frames of 8192 registers; beyond them the call fails.
  */

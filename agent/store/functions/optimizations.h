@@ -8,8 +8,9 @@
 
 #include <sqlite3.h>
 
-/* `is_long` must last while a long statement runs, since SQLite compiles it again if it finds a
- * newer schema. */
+/* `is_long`: the next statement has a very long text, so the factoring out of constants, which
+ * would take minutes, is off too. Keep that setting while the statement runs, since SQLite compiles
+ * it again if it finds a newer schema. */
 void optimizations_set(sqlite3 *db, bool is_long);
 
 #endif

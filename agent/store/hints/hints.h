@@ -3,10 +3,12 @@
  * is rewritten here into one with the same result:
  *
  *   - keys: SQLite knows only how many rows an average value has, and guesses for ranges. So the
- *     rows that each key would find are counted, and SQLite is told (race.h).
- *   - dense: a search from value to value of a key is enabled if the statistics say that it pays.
+ *     rows that each index would find are counted, and SQLite is told (race.h).
+ *   - dense: a search that skips from one value of an index to the next is enabled if the
+ *     statistics show many rows for each value.
  *   - few: an EXISTS is answered from the side of its subquery if that has few rows.
- *   - many: the key of an ENUM gives the order if the other keys find many rows.
+ *   - many: rows are read in the order of the index on an ENUM column if the other indexes find
+ *     many rows.
  *   - words: MATCH is tried only on the rows that a full-text index names (word_index.h).
  *   - totals: that index supplies the figures for the relevance, in place of a scan.
  *

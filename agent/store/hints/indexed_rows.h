@@ -1,6 +1,6 @@
-/* The rows that a full-text index has read. Its postings are never removed, so this says for which
- * rows they are still exact. Zeroed at first. Without memory it is `failed`. One thread at a time.
- */
+/* The rows that a full-text index has read. Its postings (the rowids listed for each word) are
+ * never removed, so this says for which rows they are still exact. Zeroed at first. Without memory
+ * it is `failed`. One thread at a time. */
 #ifndef DROVER_AGENT_STORE_HINTS_INDEXED_ROWS_H
 #define DROVER_AGENT_STORE_HINTS_INDEXED_ROWS_H
 

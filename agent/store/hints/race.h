@@ -1,4 +1,5 @@
-/* Finds out which of a query's keys finds the fewest rows, by counting in the indexes.
+/* Finds out which of the indexes that a query could use (its keys) finds the fewest rows, by
+ * counting in them.
  *
  * All keys are counted in rounds, each up to eight times as far as the one before, until the first
  * one runs out of rows. So the work is in proportion to what the query will do anyway. Counting

@@ -5,8 +5,9 @@
  * on any node, therefore contains exactly the changes with stamps up to `index`.
  *
  * The history is kept even if no transaction is open here, since other nodes take snapshots without
- * telling the leader. It holds the last few thousand names, and up to names_max while an open
- * transaction needs them. What it has forgotten is HISTORY_UNKNOWN, never HISTORY_UNCHANGED.
+ * telling the leader. It holds the last few thousand names (hashes that identify a row, key value
+ * or table), and up to names_max while an open transaction needs them. What it has forgotten is
+ * HISTORY_UNKNOWN, never HISTORY_UNCHANGED.
  *
  * Threads: the store's.
  */

@@ -35,7 +35,7 @@ struct lock_request {
 	bool writes; /* the object, or a part of it, was changed */
 };
 
-/* How far a transaction has come. */
+/* A point in a transaction: how many row records and non-locking reads it has made so far. */
 struct lock_moment {
 	uint32_t records, reads;
 };
@@ -44,8 +44,8 @@ struct lock {
 	uint64_t name;
 	struct lock_owner *owner;
 	struct lock *next, *next_owned;
-	/* The owner's records before it first changed the object, and its non-locking reads before
-	 * its last locking read of it. */
+	/* `records`: how many the owner had made before it first changed the object. `reads`: how
+	 * many non-locking reads it had made before its last locking read of the object. */
 	struct lock_moment at;
 	uint8_t modes, object;
 	bool written;

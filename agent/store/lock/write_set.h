@@ -14,7 +14,7 @@
 
 #define WRITE_SET_MAX (1u << 20)
 #define WRITE_SET_FAILED_MAX 65536
-#define WRITE_SET_ALONE_MAX 16384 /* the same while no transaction is open */
+#define WRITE_SET_ALONE_MAX 16384 /* replaces WRITE_SET_MAX while no transaction is open */
 
 enum write_set_kind {
 	WRITE_SET_ROW,	     /* a row was changed or deleted */
@@ -22,12 +22,13 @@ enum write_set_kind {
 	WRITE_SET_SAME_ROW,  /* a row was updated with the values that it had */
 	WRITE_SET_LOCKS_ROW, /* FOR UPDATE */
 	WRITE_SET_SHARES_ROW,
-	WRITE_SET_KEY,	     /* a value of a unique key was added or removed */
-	WRITE_SET_LOCKS_KEY, /* FOR UPDATE on a parent: write_set_children_of() */
-	WRITE_SET_PARENT,    /* this value of the table's key must not be added or removed */
+	WRITE_SET_KEY, /* a value of a unique key was added or removed */
+	/* FOR UPDATE on a parent row, which blocks new children: write_set_children_of(). */
+	WRITE_SET_LOCKS_KEY,
+	WRITE_SET_PARENT, /* this value of the table's key must not be added or removed */
 	/* The others concern a whole table. */
 	WRITE_SET_REMOVES_KEYS, /* some values of its unique keys were removed */
-	WRITE_SET_KEEPS_KEYS,	/* none may be removed */
+	WRITE_SET_KEEPS_KEYS,	/* no value of its unique keys may be removed */
 	WRITE_SET_USES,		/* its AUTOINCREMENT counter has changed */
 	WRITE_SET_WRITES_TABLE, /* rows were changed, and the set does not list which */
 	WRITE_SET_LOCKS_TABLE,
@@ -49,7 +50,8 @@ struct write_set {
 	size_t reads_n; /* items that lock nothing */
 	/* Set by the owner. */
 	bool alone; /* nobody holds locks, so the keys of inserted rows are left out */
-	bool step;  /* of an open transaction, whose schema changes lock everything */
+	/* The request is a step of an open transaction, where a schema change locks everything. */
+	bool step;
 
 	bool all;	      /* it counts as changing everything */
 	bool overflowed;      /* … because items are missing */
@@ -58,7 +60,8 @@ struct write_set {
 	bool virtual;	      /* some rows belong to a full-text or R-tree table */
 	bool fires;	      /* triggers may have run */
 	bool removes_parents; /* keys were removed that rows may refer to */
-	/* Of the changed rows, the KEY items and the PARENT items: table_bit(). */
+	/* The tables of the changed rows, of the KEY items and of the PARENT items, each as a mask
+	 * of table_bit(). */
 	uint64_t changed_tables, keyed_tables, parent_tables;
 	struct sketch sketch; /* of a step's new and updated rows */
 	int failed;

@@ -14,7 +14,9 @@
 
 struct assignments {
 	struct capture *capture;
-	struct buf rows;       /* for each row record of the request, in order */
+	/* For each row record of the request, in order: its offset and, for an update, the
+	 * statements that were running. */
+	struct buf rows;
 	size_t next;	       /* the offset in `rows` of the first that was not looked up */
 	struct buf statements; /* the texts that `rows` refer to */
 	struct buf compiled;   /* the last of these that was compiled, */

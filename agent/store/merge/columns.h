@@ -12,8 +12,8 @@
  * An update confirms a value by assigning the one that its replica had. That replaces an earlier
  * concurrent value like any other write, but yields to a later one without a conflict.
  *
- * A value that differs from what the transaction saw, with no version and no lost transaction of
- * the same queue to explain it, is a conflict: the row may be another one.
+ * A value that differs from what the transaction saw, with no version and no earlier conflicting
+ * transaction of the same queue to explain it, is a conflict: the row may be another one.
  *
  * Threads: the store's.
  */
@@ -25,16 +25,19 @@
 struct merged_row {
 	struct target *s; /* with `before`, `after`, `current` and the columns' versions */
 	bool deletes;
-	bool tainted;	  /* so some differences are the effects of a conflict */
-	struct value key; /* for versions */
+	/* An earlier transaction of the queue changed this row and conflicted (taint.h). The
+	 * replica saw that change, so its old values may differ from the current ones. */
+	bool tainted;
+	struct value key; /* identifies the row in the table of versions */
 };
 
 /* Sets `confirmed` in each column, after time_columns_mark(). An update that assigns all columns
- * and changes some confirms nothing: that is how an ORM saves a row. Corrections do not count. */
+ * and changes some confirms nothing: that is how an ORM saves a row. A value that RETRY CONFLICT …
+ * SET replaces (corrections.h) does not count as a change here. */
 void columns_mark_confirmed(struct target *s);
 /* Completes `after`, records its versions, and lists what it overwrites. ERR_CONFLICT. */
 int columns_merge(struct resolver *m, const struct merged_row *r, struct err *e);
-/* Records a version of the resolver's transaction. */
+/* Records the resolver's transaction as the last writer of this column (versions.h). */
 int columns_stamp(struct resolver *m, const struct merged_row *r, struct value column,
 		  struct err *e);
 

@@ -7,7 +7,8 @@
 
 #include "agent/store/run/run.h"
 
-/* `user` and `corrections` as in merge.h. ERR_SQL: nothing has changed, and the conflict stays. */
+/* The conflict must be `user`'s; an SQL NULL, for an admin, matches any. `corrections` are the
+ * encoded SET clauses (corrections.h). ERR_SQL: nothing has changed, and the conflict stays. */
 int conflict_retry(struct run *run, int64_t id, struct value user, struct slice corrections,
 		   int64_t *ret_n, struct err *e);
 

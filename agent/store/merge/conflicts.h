@@ -30,10 +30,11 @@ int conflicts_add_overwritten(struct resolver *m, const struct target *s, const 
 /* Call it at the end of each transaction. Returns `code` or a new error. */
 int conflicts_end_overwritten(struct resolver *m, int code, struct err *e);
 
-/* `user` as in merge.h. ERR_SQL: that user has no such conflict, or it must not be retried. */
+/* `user` is the conflict's owner, or an SQL NULL for an admin, who may handle all conflicts.
+ * ERR_SQL: that user has no such conflict, or it must not be retried. */
 int conflicts_read(struct namespace *ns, int64_t id, struct value user, struct buf *ret_changes,
 		   struct err *e);
-/* id 0: all, and then there may be none. */
+/* id 0 removes all of the user's conflicts, and it is then no error if there are none. */
 int conflicts_remove(struct namespace *ns, int64_t id, struct value user, int64_t *ret_n,
 		     struct err *e);
 

@@ -22,7 +22,7 @@
 #define RECEIPT_BYTES_MAX (64u << 10)
 
 bool executed_needs_receipt(const struct run *run);
-/* `inserted` has the table, and the name in versions, of each inserted row that has a key. */
+/* `inserted` has the table and the versions_key() of each inserted row that has a key. */
 int executed_put_receipt(struct run *run, struct slice inserted, struct err *e);
 
 /* Whether an outcome lookup has taken the place of the request with this response (record.h). */

@@ -34,7 +34,8 @@ struct resolver {
 	bool retries; /* a user retries a conflict: the change wins, and its versions are recorded
 			 as the request's */
 	bool tainted; /* some transaction of the queue has conflicted */
-	bool corrects_keys; /* executed.h */
+	/* Rows are being given the keys that the replica generated (executed.h). */
+	bool corrects_keys;
 	bool suppress;
 	struct corrections *corrections; /* of a retry; or NULL */
 	uint64_t versions;

@@ -6,7 +6,7 @@
  *
  * A change is logged in its own transaction, from feature level 4 on, and backups keep the log. It
  * has the last SCHEMA_LOG_MAX changes, and none from a time without CONFLICTS = 'MERGE'. So it may
- * be incomplete, and target_check_formats() has the last word.
+ * be incomplete, and target_check_formats() still checks each value against its column's format.
  *
  * Threads: the store's.
  */

@@ -3,7 +3,7 @@
  *   versions   when each column, or row, was last written (versions.h)
  *   receipts   what the last write of each client of a replica has inserted (executed.h)
  *   positions  the transactions that were merged (positions.h)
- *   queues     the same in the first format: the last number of each queue
+ *   queues     the older format of positions: only the last merged number of each queue
  *   taints     the rows of transactions that conflicted, to find those that depend on them
  *   conflicts  the losing side of each conflict (conflicts.h)
  *   policies   by table and column

@@ -4,7 +4,7 @@
  * same column of a row, unless the later one only adds to the value or it is a time column. It also
  * depends on it if it changes or refers to a row whose existence the lost one changed. So each lost
  * row is recorded under its primary key, once for the row and once for each updated column, and
- * under the keys that foreign keys refer to.
+ * under the keys that foreign keys refer to. Such a record is a taint.
  *
  * Threads: the store's.
  */

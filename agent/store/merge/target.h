@@ -4,9 +4,9 @@
  * Rows are identified by the declared primary key, since a hidden rowid differs between a replica's
  * branch and the cluster. A table without one can only be inserted into.
  *
- * A row is an array of values, one for each column of the target. Targets are loaded when first
- * asked for, and are valid until the table's columns, keys or policies change; the owner frees them
- * then.
+ * A row is an array of values, one for each column of the target. A change's heading is the names
+ * of its table and columns (queued.h). Targets are loaded when first asked for, and are valid until
+ * the table's columns, keys or policies change; the owner frees them then.
  *
  * Threads: the store's.
  */
@@ -27,16 +27,18 @@ struct target_column {
 	char *name;
 	struct slice first_name; /* schema_log_first_name(), for taints */
 	uint32_t format;	 /* enum column_format */
-	uint32_t taken_format;	 /* … of its values in the last change */
+	/* The format of its values in the last change that target_take() has read. */
+	uint32_t taken_format;
 	enum policy policy;
 	bool inherits;	/* the policy is the table's */
 	bool countable; /* numeric, and in neither the primary nor a foreign key */
 	bool generated; /* by SQLite: it cannot be written */
 	bool derived;	/* generated, or computed by a MySQL table's rules: it never conflicts */
-	bool corrected; /* in the current change (corrections.h) */
-	bool assigned;	/* likewise (queued.h) */
-	bool changed;	/* likewise, before any correction */
-	bool confirmed; /* columns_mark_confirmed() */
+	bool corrected; /* RETRY CONFLICT … SET replaces it in the current change (corrections.h) */
+	bool assigned; /* the current change is an UPDATE that assigns it (queued.h) */
+	/* Its old and new values in the current change differ, before any correction. */
+	bool changed;
+	bool confirmed;				       /* columns_mark_confirmed() */
 	bool has_time_name, is_time, is_time_by_value; /* time_columns.h */
 	struct version version;			       /* versions_find() */
 };
@@ -65,7 +67,8 @@ struct target {
 	struct target_column *columns;
 	uint32_t columns_n;
 	uint32_t *keys, keys_n;
-	int64_t generated_key; /* for the resolver: the largest that the replica has generated */
+	/* For the resolver: the largest key that the replica has generated. */
+	int64_t generated_key;
 	/* From versions_find(): */
 	struct version gone, born;
 	bool knows_covered;
@@ -117,7 +120,7 @@ void targets_forget_headings(struct targets *all);
 
 /* Reads the row that has the key of `row` into `current`. Returns 1, or 0: there is none. */
 int target_find_row(struct connection *c, struct target *s, const struct value *row, struct err *e);
-/* The same for the row with this name in versions. */
+/* The same for the row whose versions_key() is `name`. */
 int target_find_named(struct connection *c, struct target *s, struct value name, struct err *e);
 /* Inserts `after`. */
 int target_insert(struct connection *c, struct target *s, struct err *e);
@@ -128,8 +131,8 @@ int target_find_rival(struct connection *c, struct target *s, struct err *e);
 int target_update(struct connection *c, struct target *s, struct err *e);
 int target_delete(struct connection *c, struct target *s, struct err *e);
 
-/* Append a change's heading, or all of it, with the columns that can be written. A row that it
- * lacks is NULL. `assigned` has a flag for each column, or is NULL. */
+/* Append a change's heading, or all of it, with the columns that can be written. `before` is NULL
+ * for an insert, and `after` for a delete. `assigned` has a flag for each column, or is NULL. */
 void target_put_heading(struct buf *b, const struct target *s, const bool *assigned);
 void target_put_change(struct buf *b, const struct target *s, bool with_heading,
 		       const struct value *before, const struct value *after);

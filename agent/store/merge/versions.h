@@ -7,8 +7,10 @@
  * A row is named by its rowid, or else by its key. There are four kinds of version:
  *   - a column was changed;
  *   - the whole row was written: by REPLACE, or by an INSERT with a key other than the rowid;
- *   - the row is gone, if its key is the rowid. SQLite may give that to an unrelated row;
- *   - such a row is new, after a restore: that has removed rows without a version.
+ *   - the row was deleted. This is recorded if its key is the rowid, which SQLite may give to an
+ *     unrelated row;
+ *   - a row with such a key was inserted. This is recorded only after a restore, which removes rows
+ *     without leaving a version.
  * A version of VERSION_ALL_ROWS stands for each row of its table. TRUNCATE leaves one, and so does
  * a write that needs several log entries, for each column that it has updated in any row.
  *
@@ -30,15 +32,19 @@
 
 /* In place of a queue's id, which is odd. */
 enum {
-	VERSION_BY_0_3 = 0,	/* 0.3 also wrote one for an unchanged NULL with a default */
-	VERSION_BY_CLUSTER = 2, /* or by several writers, whose additions were combined */
-	VERSION_BY_BULK = 4,	/* it is not known whether this row was among those changed */
+	/* By release 0.3, which also recorded a version for an unchanged NULL in a column with a
+	 * default. */
+	VERSION_BY_0_3 = 0,
+	/* By the cluster, or by several writers whose additions were combined. */
+	VERSION_BY_CLUSTER = 2,
+	VERSION_BY_BULK = 4, /* it is not known whether this row was among those changed */
 };
 
 struct version {
 	uint64_t time_us;
 	uint64_t writer;
-	uint64_t at_us; /* only when it was read; 0: there is no version */
+	/* Set only in a version that was read from the table; 0: there is no version. */
+	uint64_t at_us;
 };
 
 struct namespace;

@@ -39,8 +39,8 @@ enum damage_kind {
 
 struct damage {
 	enum damage_kind kind;
-	/* DAMAGE_DIFFERS: this copy and the majority's have agreed before. So this one has changed.
-	 */
+	/* DAMAGE_DIFFERS: this copy and those of the majority have had equal digests before, so it
+	 * is this copy that has gone wrong. */
 	bool proven;
 	uint64_t entry; /* DAMAGE_MISMATCH: its index */
 	char text[DAMAGE_TEXT_MAX];
@@ -51,9 +51,10 @@ struct copy_status {
 	struct damage damage;
 	bool stopped;
 	bool lacks_checksums;
-	bool compared; /* since the start, it has had the digest of a majority */
-	/* libraries_with_sqlite() when it last had the digest of all voters. 0: never since it came
-	 * from another node, whose faults it may share. */
+	bool compared; /* since the start, its digest has matched that of a majority */
+	/* This node's libraries_with_sqlite() when the copy's digest last matched those of all
+	 * voters. 0: that has not happened since the copy came from another node, whose faults it
+	 * may share. */
 	uint64_t agreed;
 	uint64_t replaced_at; /* digests up to this entry may describe an earlier file */
 };
@@ -81,7 +82,8 @@ bool store_note_damaged_page(struct store *s, const struct layer_damage *d);
 int store_check_applied(struct store *s, uint64_t ns, uint64_t applied, struct err *e);
 /* Ends a finding of this kind that a later check has refuted, unless the copy is stopped. */
 void store_clear_damage(struct store *s, uint64_t ns, enum damage_kind kind);
-/* The copy has the digest of a majority. `agreed`: as in copy_status, if of all voters; else 0. */
+/* The copy's digest matches that of a majority. If it matches all voters', `agreed` is the new
+ * copy_status.agreed; else it is 0. */
 void store_note_compared(struct store *s, uint64_t ns, uint64_t agreed);
 
 /* Whether the copy has had a new finding since the last call. */

@@ -34,7 +34,7 @@ struct online {
 	struct change *_Atomic change; /* the current one, or NULL */
 	bool is_untidy;
 	bool converts;	      /* convert.h */
-	struct err converted; /* its last outcome */
+	struct err converted; /* the outcome of the last conversion */
 	pthread_t worker;
 	bool joinable, works;
 	/* Not guarded: */
@@ -42,8 +42,10 @@ struct online {
 	struct copy *_Atomic offer;   /* compact.h */
 	atomic_uint_fast64_t deleted; /* space.h: rows so far */
 	atomic_bool has_gaps;
-	uint64_t deleted_seen; /* `deleted` when it last woke the worker; likewise free_pages */
-	int64_t waste_seen;    /* free pages plus deleted rows, when the size was last read */
+	/* The value of `deleted` when it last caused the worker to be woken. `free_pages` is the
+	 * same for the number of free pages. */
+	uint64_t deleted_seen;
+	int64_t waste_seen; /* free pages plus deleted rows, when the size was last read */
 	int64_t free_pages;
 };
 
@@ -52,8 +54,10 @@ struct statistics {
 	struct table_changes *tables; /* a hash table, with an entry for each changed table */
 	uint32_t slots_n, tables_n;
 	uint64_t changes, changes_swept; /* rows of all tables: so far, and at the last sweep */
-	int64_t next;			 /* of a sweep: its rowid in sqlite_schema; 0: none is on */
-	bool redefined;			 /* since the last sweep began */
+	/* The rowid in sqlite_schema at which the sweep (a pass that samples the tables) continues;
+	 * 0: no sweep is running. */
+	int64_t next;
+	bool redefined; /* definitions have changed since the last sweep began */
 	atomic_bool wanted;
 	_Atomic uint64_t pause_until_us;
 };

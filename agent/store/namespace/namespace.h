@@ -75,7 +75,9 @@ struct retained {
 struct transactions {
 	unsigned open_n;
 	unsigned offload_n; /* of these, the ones with a write that is offloaded (offload.h) */
-	uint64_t age;	    /* incremented when none has rows left, to invalidate cached row data */
+	/* Incremented when no open transaction has rows left, which invalidates the rowids reserved
+	 * for them (transaction/reserve.h). */
+	uint64_t age;
 	struct transaction *live; /* has its writes in SQLite, on top of all others; or NULL */
 	uint64_t version;	  /* counts requests and entries that changed something */
 	uint64_t flushed;	  /* the version that is committed in SQLite */
@@ -121,19 +123,21 @@ struct namespace
 	bool changed;		/* the open transaction has changes */
 	uint64_t applied, term; /* newest entry that changed it, including speculative ones */
 	uint64_t flushed;	/* the newest entry that is committed in SQLite */
-	/* The newest entry that may have changed definitions, including speculative ones;
-	 * NAMESPACE_UNPROPOSED: the batch that has no index yet; the same at the last flush. */
+	/* The newest entry that may have changed definitions, including speculative ones, or
+	 * NAMESPACE_UNPROPOSED if that is the batch without an index yet. `defined_flushed` is its
+	 * value at the last flush. */
 	uint64_t defined, defined_flushed;
 	uint64_t hlc_us;
 	size_t speculative; /* batches, including the one not proposed yet */
 	struct retained *retained, **retained_end;
 	size_t retained_bytes;
 	bool not_retained;	 /* some batch could not be retained */
-	uint64_t rows, since_us; /* unflushed */
+	uint64_t rows, since_us; /* the number of unflushed rows, and the time of the oldest */
 	uint64_t pages;		 /* upper bound on pages changed since the last flush */
 	uint64_t used;		 /* time of last use on the store's use counter; the least recently
 				    used is closed */
-	bool next_lacks_checksums; /* the file in a snapshot that is being installed */
+	/* Its file in the snapshot that is being installed has no checksums. */
+	bool next_lacks_checksums;
 	/* Shared. */
 	struct copy_status copy;     /* only the store's thread sets `stopped` */
 	uint64_t committed, durable; /* `flushed`, and the part of it that is synced */
@@ -154,7 +158,8 @@ struct namespace
 	 * checkpoint waits for the last of them to end. */
 	unsigned views;
 	bool calm;
-	atomic_bool gate_awaited; /* by a snapshot; read without the lock */
+	/* A new snapshot waits for the checkpoint that has set `gate`; read without the lock. */
+	atomic_bool gate_awaited;
 	int reset_frames; /* for the checkpointer: WAL length, in frames, from which it tries again
 			     to restart the WAL */
 };
@@ -183,7 +188,8 @@ int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bo
 			 struct err *e);
 /* Opens the transaction if it is not open. */
 int namespace_begin(struct namespace *ns, struct err *e);
-/* The first half of that: waits for a checkpoint or the worker, and keeps the worker out. */
+/* The first half of namespace_begin(): waits for a checkpoint or for the worker of online/online.h,
+ * and keeps that worker out of the file. */
 void namespace_hold_file(struct namespace *ns);
 
 /* For the worker, which writes to the file on a connection of its own (turn.h). */

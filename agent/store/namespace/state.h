@@ -28,16 +28,19 @@ struct store {
 	char *dir, *vfs, *first_schema;
 	struct store_node node; /* as in `o`, for other threads */
 	atomic_uint_fast64_t compact_bytes;
-	bool found_copies; /* state_files.c: when it was opened */
+	/* At opening, state_files.c found files that were to replace a namespace's file. */
+	bool found_copies;
 	bool offload; /* not the group's store, but one that executes a single write (offload.h) */
-	uint32_t offline_node; /* not 0: the same, for that replica's branch (merge/branch.h) */
-	bool merges;	       /* store_set_merges() */
+	/* Not 0: not the group's store, but the branch (merge/branch.h) of the replica with this
+	 * node id. */
+	uint32_t offline_node;
+	bool merges;		      /* store_set_merges() */
 	bool uses_ranges, ranges_due; /* transaction/ranges.h */
 	struct group_meta meta;
-	uint64_t hlc_us, wall_us; /* the latter at the start of the current batch */
+	uint64_t hlc_us, wall_us; /* `wall_us` was read at the start of the current batch */
 	uint64_t uses;
 	struct namespace *unproposed; /* has a batch without an index */
-	struct large_write *large;    /* its parts, if it has several */
+	struct large_write *large;    /* the parts of that batch, if it needs several entries */
 	struct namespace *unfinished; /* store_is_unfinished() */
 	struct speculative *speculative;
 	size_t speculative_n;

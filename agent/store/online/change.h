@@ -1,4 +1,5 @@
-/* One preparation, shared by online.c and the worker. Private to agent/store/online. */
+/* One online schema change while it is being prepared (online.h), shared by online.c and the
+ * worker. Private to agent/store/online. */
 #ifndef DROVER_AGENT_STORE_ONLINE_CHANGE_H
 #define DROVER_AGENT_STORE_ONLINE_CHANGE_H
 
@@ -28,7 +29,8 @@ struct change {
 	bool taken; /* by the worker, which then frees it */
 	struct online_progress progress;
 	struct rowids stale; /* rows whose version in the draft may be outdated */
-	/* Owned by the worker; once the change has been ready, by the thread with the turn. */
+	/* Owned by the worker; once the change has been ready, by the thread whose turn it is to
+	 * write the file (namespace/turn.h). */
 	struct rowids missing; /* rows that were removed from the draft, to be added again */
 	struct change_pace removing, adding;
 	struct draft draft;

@@ -48,7 +48,8 @@ enum online_state {
 	ONLINE_CATCHING_UP,
 	ONLINE_READY,
 	ONLINE_FAILED,
-	/* The script needs more than the table; or rows have changed, and it is not by_row. */
+	/* It cannot be prepared: the change's statements (script.h) need more than this one table,
+	 * or rows have changed and cannot be converted one by one (script.by_row). */
 	ONLINE_UNFIT,
 };
 

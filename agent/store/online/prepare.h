@@ -1,4 +1,5 @@
-/* Turns a script into a ready draft.
+/* Prepares an online schema change: runs its statements (script.h) on a copy of the table, and so
+ * builds the new table and indexes, the draft (draft.h).
  *
  * Threads: the worker's. */
 #ifndef DROVER_AGENT_STORE_ONLINE_PREPARE_H

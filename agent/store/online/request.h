@@ -2,8 +2,9 @@
  *
  * On the leader such a request comes to the writer twice, each time alone and with its table
  * emptied (swap.h). The first time is a trial, which is undone. It reports the errors that do not
- * depend on rows, and yields the script. The caller has that prepared on all nodes, and submits the
- * request again; then the table gets the draft's B-trees.
+ * depend on rows, and yields the script: the statements that decide the table's contents
+ * (script.h). The caller has that prepared on all nodes, and submits the request again; then the
+ * table gets the B-trees of the prepared result, the draft (draft.h).
  *
  * Of what the statements do, only the table's AUTOINCREMENT counter depends on the missing rows. So
  * the entry of a change that copies the table ends with its value.
@@ -34,7 +35,8 @@ int online_admit(struct namespace *ns, struct store_request *r, bool first, stru
 		 struct err *e);
 /* Instead of run_request(). A successful trial ends with ERR_BUSY. */
 int online_run(struct run *run);
-/* Instead of a query of a definition, which would find the table empty. */
+/* Handles a SELECT or PRAGMA foreign_key_check within the schema change. Running it would find the
+ * table empty. */
 int online_query(struct run *run, struct statement *st, struct err *e);
 
 /* Applies a committed entry, with its draft if there is one. */

@@ -11,7 +11,9 @@
 struct worker {
 	struct namespace *ns;
 	struct connection file; /* the namespace's */
-	struct change *change;	/* NULL: it is tidying, which yields to a change */
+	/* NULL: it is removing hidden tables or reclaiming space, which stops when a schema change
+	 * is to be prepared. */
+	struct change *change;
 	uint64_t disk_checked_ms;
 };
 

@@ -38,17 +38,20 @@ struct applier {
 	/* Set by the owner for one run. */
 	uint64_t before; /* records in earlier payloads, which `skip` and reached() count too */
 	uint64_t skip;	 /* number of records to skip */
-	uint64_t skip_tables; /* … and the rows of these tables: table_bit() */
+	/* Row records of these tables are skipped too; a mask of table_bit(). */
+	uint64_t skip_tables;
 	applier_reached *reached;
 	void *reached_ctx;
 	/* Called before each schema statement; or NULL. */
 	int (*before_text)(void *ctx, struct slice text, struct err *e);
 	void *before_text_ctx;
-	struct word_watch *words;	/* is told the rowids that rows leave; or NULL */
-	const struct sqlite_gate *gate; /* told of their requirements (schema/gate.h); or NULL */
-	uint64_t deleted;		/* rows; the owner resets it */
-	bool cold;			/* the last entry needed pages from the disk */
-	uint64_t hlc_us;		/* of the current transaction */
+	/* Is told the old rowid of each row that is deleted or gets another one; or NULL. */
+	struct word_watch *words;
+	/* Is told which features of SQLite the schema statements need (schema/gate.h); or NULL. */
+	const struct sqlite_gate *gate;
+	uint64_t deleted; /* counts deleted rows; the owner resets it */
+	bool cold;	  /* the last entry needed pages from the disk */
+	uint64_t hlc_us;  /* of the current transaction */
 	struct record_iter iter;
 	/* What the last payload's schema statements have changed. `defines` is set only if one of
 	 * them concerns more than a session's temporary table. */
@@ -72,7 +75,8 @@ struct applied {
 	uint64_t hlc_us; /* the latest */
 };
 
-/* Applies a BATCH, or the first transactions of one. dedup NULL: it has these writes already. */
+/* Applies a BATCH, or the first transactions of one. `dedup` records each client's write; pass NULL
+ * if these are recorded already. */
 int applier_run(struct applier *a, struct slice payload, uint64_t index, struct dedup *dedup,
 		struct applied *ret_applied, struct err *e);
 /* The same for entries that follow each other. While their rows have to be read from the disk, it

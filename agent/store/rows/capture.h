@@ -53,8 +53,9 @@ struct capture {
 	enum capture_mode mode;
 	bool whole;	     /* row records get images, except those of temporary tables */
 	bool optional_items; /* the log may have them (record.h) */
-	/* For old_values.h: up to which size of the transaction they are logged, of which table
-	 * unless that is NULL, and whether the current attempt has some. */
+	/* The old values of changed rows (old_values.h) are logged until the transaction's records
+	 * have `old_until` bytes, and only for the table `old_only_of` unless that is NULL.
+	 * `has_old`: the current attempt has logged some. */
 	uint64_t old_until;
 	const char *old_only_of;
 	bool has_old;
@@ -72,7 +73,7 @@ struct capture {
 	bool locks;	  /* it makes or ends locks of tables (schema/held.h) */
 	uint64_t records; /* of this payload */
 	uint64_t stray;
-	uint64_t deleted;   /* rows; the owner resets it */
+	uint64_t deleted;   /* counts deleted rows; the owner resets it */
 	uint32_t numbers_n; /* tables numbered in this payload; numbers are reused in turn */
 	struct schema_table *numbered[RECORD_TABLES_MAX];
 	struct schema_table *last;
@@ -80,8 +81,10 @@ struct capture {
 	uint32_t touched_n;
 	struct buf unchecked;	     /* rows for duplicates_check() */
 	struct write_set *write_set; /* also records each changed row; or NULL */
-	/* For transaction/reserve.h: the namespace's age, the number of the request if its rowids
-	 * may be shifted or else 0, and whether some were. */
+	/* For transaction/reserve.h, which raises (shifts) new rowids above those that open
+	 * transactions have used. `age` is the namespace's transactions.age plus 1; rowids reserved
+	 * in another age are ignored. `shifts` is the request's number if its rowids may be
+	 * shifted, else 0. `shifted`: some were. */
 	uint64_t age, shifts;
 	bool shifted;
 	void (*reserve)(struct capture *k, struct hook_row *before, struct hook_row *after);
@@ -89,8 +92,9 @@ struct capture {
 	/* Also called for each changed row, inside the preupdate hook; or NULL. */
 	void (*observe)(void *ctx, sqlite3 *db, int op, const char *table);
 	void *observe_ctx;
-	bool keeps_unchanged;		/* an update gets a record even if it changes nothing */
-	struct word_watch *words;	/* is told the rowids that rows leave; or NULL */
+	bool keeps_unchanged; /* an update gets a record even if it changes nothing */
+	/* Is told the old rowid of each row that is deleted or gets another one; or NULL. */
+	struct word_watch *words;
 	struct conform *conform;	/* notes the rows whose values need converting; or NULL */
 	const struct sqlite_gate *gate; /* checks new rows (schema/gate_rows.h); or NULL */
 	struct sql_effects tally;	/* of the current statement */
@@ -130,7 +134,8 @@ void capture_optional(struct capture *k, enum record_kind kind, struct slice con
 /* Adds items copied from another payload, with the definitions of all tables that they name. */
 void capture_items(struct capture *k, struct slice items, uint64_t records);
 void capture_end(struct capture *k, struct slice answer);
-/* Moves the payload to `large` if it is large enough for a part, with an END of this size. */
+/* Moves the payload to `large` if it is large enough for a part, and ends it with an END record of
+ * CAPTURE_PART_END_BYTES. */
 #define CAPTURE_PART_END_BYTES 2
 void capture_end_full_part(struct capture *k);
 

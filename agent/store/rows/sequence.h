@@ -24,11 +24,12 @@ struct sequence_rows {
 };
 
 struct sequences {
-	struct statement_tables tables; /* whose rows are known, as followers have them */
+	/* The tables whose counters are in `known`, as followers have them. */
+	struct statement_tables tables;
 	struct sequence_rows known;
-	bool used;			/* the current request may have changed some */
+	bool used;			/* the current request may have changed counters */
 	struct statement_tables nested; /* of sequences_before_nested() */
-	bool undone; /* such a write has failed, so followers get fewer rows than were inserted */
+	bool undone; /* a nested write has failed, so followers get fewer rows than were inserted */
 	/* Collects the tables of sequences_before(); the owner resets it. */
 	struct statement_tables watched;
 	uint32_t rowids[SEQUENCE_HINTS]; /* by table_hash(): where its row was last seen */
@@ -49,7 +50,7 @@ int sequences_before_nested(struct sequences *q, struct connection *c,
 			    const struct statement_tables *tables, struct err *e);
 /* The counter when the request began, for a table of sequences_before(). */
 int64_t sequences_counter(const struct sequences *q, const char *table);
-/* Sends the changes since then. */
+/* Captures the changes of counters since sequences_before(). */
 int sequences_after(struct sequences *q, struct capture *k, struct err *e);
 
 #endif

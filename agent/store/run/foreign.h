@@ -1,9 +1,9 @@
 /* Makes foreign keys compare as their columns do, where SQLite's comparison is stricter
  * (references.h).
  *
- * SQLite still enforces every foreign key, and what it takes for equal is equal. But it overlooks
- * that 'KÖLN' refers to 'Köln', and that 'Koln' changes when it becomes 'KOLN'. The writer makes
- * up for that around each statement, for all protocols:
+ * SQLite still enforces every foreign key, and values that it finds equal are also equal by the
+ * column's collation. But it overlooks that 'KÖLN' refers to 'Köln', and that 'Koln' changes when
+ * it becomes 'KOLN'. The writer makes up for that around each statement, for all protocols:
  *
  *   - When a parent's key goes away, the preupdate hook looks up the overlooked children. After the
  *     statement they get the key's action, unless they have been deleted or changed meanwhile.

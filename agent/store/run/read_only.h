@@ -3,8 +3,9 @@
  *
  * The leader sets store_request.read_only each time that it executes a request. Such a request may
  * still change temporary tables, gather statistics and take the table locks that a dump needs.
- * Statements that ran earlier, in a transaction or offloaded, are rejected when they commit. So
- * with agent/executor/executor_options.h, nothing commits after ALTER NAMESPACE has returned.
+ * Statements that ran earlier, in a transaction or offloaded, are rejected when they commit.
+ * Together with the executor's part (agent/executor/executor_options.h), this ensures that nothing
+ * commits after ALTER NAMESPACE has returned.
  *
  * Threads: the request's.
  */

@@ -33,10 +33,13 @@ struct run {
 	struct sql_descriptor descriptor; /* of the current statement */
 	struct rd params;		  /* likewise */
 	uint64_t rows_max;
-	bool writes;	      /* a reader met a statement that writes; nothing was done */
-	bool began;	      /* the savepoint is open */
-	bool modifies;	      /* … for a change of its own, and not only for a probe */
-	bool block, implicit; /* between BEGIN and COMMIT; opened by a SAVEPOINT */
+	bool writes; /* a reader met a statement that writes; nothing was done */
+	bool began;  /* the savepoint is open */
+	/* The savepoint was opened for the request's own changes, not only to try other
+	 * transactions' rows (transaction/probe.h). */
+	bool modifies;
+	/* Between BEGIN and COMMIT; that block was opened by SAVEPOINT instead of BEGIN. */
+	bool block, implicit;
 	uint32_t statements;  /* so far */
 	bool schema_changed;  /* this request has changed the schema */
 	bool defines;	      /* it changes definitions, or commits such a change */
@@ -53,11 +56,11 @@ struct run {
 	bool merges;	   /* it is a request of merge/merge.h, */
 	struct buf merged; /* … and has ended these transactions before its last one */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
-	struct capture_mark
-		cut; /* the records after ROLLBACK TO in a step; len 0: there was none */
+	struct capture_mark cut; /* where ROLLBACK TO in a step cuts the records; len 0: none */
 	struct capture_mark start, block_mark;
 	struct savepoints savepoints;
-	/* 0 for a large table, which TRUNCATE empties without reading it. */
+	/* How many rows TRUNCATE has removed. 0 for a large table, which it empties without reading
+	 * it. */
 	uint64_t truncated_rows;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
@@ -66,8 +69,8 @@ struct run {
 	char inserts[128];	     /* in a branch: the table of the last statement that inserts */
 	struct slice last_text;	     /* the statement just run, if it is cached */
 	struct statement *last;
-	/* An early statement that writes fails instead of waiting for the disk, and then sets
-	 * `prefetching` (sqlite/prefetch.h). */
+	/* With `may_prefetch`, a write among the request's first few statements fails instead of
+	 * waiting for the disk, and then sets `prefetching` (sqlite/prefetch.h). */
 	bool may_prefetch, prefetching;
 };
 

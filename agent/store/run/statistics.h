@@ -34,7 +34,8 @@ void statistics_count(struct statistics *s, uint64_t table);
 void statistics_commit(struct namespace *ns, bool redefined);
 
 bool statistics_is_analyze(const struct statement *st);
-/* Runs any ANALYZE. Other than those in common/mysql/analyze.h are SQLite's own, on every node. */
+/* Runs any ANALYZE. The statements of common/mysql/analyze.h sample tables on the leader. Any other
+ * is SQLite's own ANALYZE, which every node runs. */
 int statistics_run(struct run *run, struct statement *st, struct err *e);
 
 /* The first namespace after `after` that is due for a step of a sweep; false: there is none.

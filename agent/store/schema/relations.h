@@ -22,8 +22,9 @@
 #define RELATIONS_WEIGHTS_MAX 32 /* columns in a key of a MySQL table */
 
 struct relation_part {
-	int column;    /* of schema_table.columns, or RELATIONS_ROWID */
-	uint64_t seed; /* hash of the column's name, in a foreign key of the parent's column */
+	int column; /* of schema_table.columns, or RELATIONS_ROWID */
+	/* Hash of the column's name; in a foreign key, of the name of the parent's column. */
+	uint64_t seed;
 };
 
 struct relation_key {
@@ -47,8 +48,9 @@ struct relations {
 	uint32_t triggers; /* 1 << SQLITE_INSERT etc. for each operation that has triggers */
 	struct relation_key *keys;
 	uint32_t keys_n;
-	/* For reserve.c: the largest rowid that transactions of this age have inserted, the largest
-	 * that was deleted, and the statements that insert the placeholder row and delete it. */
+	/* For reserve.c: the largest rowid that open transactions have inserted (valid while
+	 * `reserved_age` equals capture.age), the largest that was deleted, and the statements that
+	 * insert the placeholder row and delete it. */
 	int64_t reserved, deleted;
 	uint64_t reserved_age;
 	bool reserve_refused;
@@ -76,8 +78,8 @@ int relations_column(const struct record_table *def, const char *name);
 /* NULL: the table has no primary key besides its rowid. */
 const struct relation_key *relations_primary(const struct relations *r);
 
-/* Adds a value to a name. A row's name is its table's with the rowid, or with the columns of the
- * primary key if there is no rowid. */
+/* Mixes a value into a lock name, which is a hash. A row's name is its table's with the rowid, or
+ * with the columns of the primary key if there is no rowid. */
 uint64_t relations_hash_value(const struct value *v, uint64_t name);
 struct value relations_value(struct hook_row *row, int column);
 /* The name of the row's value of a key. 0: the key does not constrain it, as with NULL. */

@@ -19,7 +19,7 @@ struct table_replacement {
 	char *table;
 	char *first;	    /* NULL, or a statement on the rows that must come before */
 	char *sql;	    /* NULL: there is nothing to do */
-	bool has_read_rows; /* for the check */
+	bool has_read_rows; /* the check had to read rows, to look for NULLs */
 	int first_added;    /* the number of the first new column; 0: there is none */
 };
 void replacement_done(struct table_replacement *r);

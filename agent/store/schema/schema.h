@@ -16,7 +16,8 @@
  * hook reports as a real (see `mistyped`).
  *
  * SQLite 3.40 lets an UPDATE of a STRICT table put values of other types into generated columns
- * that are stored, and then refuses other changes of such a row. So does a follower. Hence `typed`.
+ * that are stored, and then refuses other changes of such a row. A follower would refuse them too.
+ * So `typed` lists these columns, for the writer to check their types.
  *
  * Threads: as the connection's.
  */
@@ -66,9 +67,10 @@ struct schema_table {
 	uint32_t keys_n;
 	uint32_t *keys; /* columns, in key order */
 	uint32_t typed_n;
-	struct schema_typed *typed;    /* stored generated columns of a STRICT table */
-	struct buf definition;	       /* record.h's */
-	struct buf generated;	       /* the same: number and names */
+	struct schema_typed *typed; /* stored generated columns of a STRICT table */
+	struct buf definition;	    /* the table's definition, encoded as in record.h */
+	/* The number and names of its stored generated columns, encoded likewise. */
+	struct buf generated;
 	sqlite3_stmt *reread;	       /* for row_image.c; NULL: not prepared yet */
 	sqlite3_stmt *duplicates;      /* suspended_keys.h; NULL: no key is suspended */
 	struct relations *relations;   /* relations.h; NULL: not loaded yet */

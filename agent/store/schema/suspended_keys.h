@@ -1,4 +1,5 @@
-/* Enforces unique keys that are suspended (derived.h) on the leader, in place of SQLite.
+/* Enforces suspended unique keys on the leader, in place of SQLite. A node suspends a key, so that
+ * SQLite no longer enforces it, if stored rows are duplicates under its libraries (derived.h).
  *
  * The preupdate hook notes the inserted and updated rows of such a table, and after the statement
  * each is looked up. A row that was a duplicate before may still be updated. OR IGNORE and OR

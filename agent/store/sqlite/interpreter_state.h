@@ -60,7 +60,8 @@ struct activation {
 	struct values registers, returned; /* its own, and those of its last callee */
 	struct routine_cursor *cursors;
 	size_t cursors_n;
-	size_t target; /* my_target(); 0: none */
+	/* Set by my_target(): the register that becomes NULL if the step fails; 0: none. */
+	size_t target;
 	int64_t row_count, last_id;
 	bool has_id;
 	bool numbered;	      /* the current write generates an id */

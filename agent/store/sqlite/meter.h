@@ -24,7 +24,9 @@
 struct meter {
 	struct allowance allowance; /* must be first */
 	struct connection *c;
-	int length_max; /* the connection's own, once the allowance has ended */
+	/* The connection's limit on the length of values, saved when the allowance ends and
+	 * restored by meter_end(). */
+	int length_max;
 	struct meter *outer;
 	bool in_request;
 	uint32_t busy_ms_max; /* outside a request: the connection's, for meter_end() */

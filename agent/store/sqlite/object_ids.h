@@ -1,8 +1,10 @@
 /* Keeps the permanent ids of a namespace's tables and columns (common/proto/object_id.h).
  *
- * Each is a row of drover_meta: the key, the id, the id of a column's table, and -3. A table's
- * change has its encoding in place of the id, and -4. Every node derives them from the log's table
- * events, within the transaction of those. A rollback or a snapshot therefore needs nothing else.
+ * Each is a row of drover_meta with four values: a hash of the name (object_key), the id, the id of
+ * a column's table, and -3, which marks this kind of row. A row that describes an ALTER TABLE has
+ * the encoded change in place of the id, and is marked -4. Every node derives these rows from the
+ * log's table events, in the transaction that applies the events. A rollback or a snapshot
+ * therefore needs nothing else.
  *
  * Threads: the connection's.
  */

@@ -72,7 +72,9 @@ struct statement {
 	/* WRITE: to a table that is not temporary; to one that is OWN_MIGRATION */
 	bool writes_permanent, writes_migration;
 	bool cached;
-	bool is_long;	  /* until it is freed, the connection compiles as for long statements */
+	/* Its text is very long, so until it is freed the connection compiles with fewer
+	 * optimizations (functions/optimizations.h). */
+	bool is_long;
 	bool reads_rows;  /* the authorizer saw it, or a trigger, read more than definitions */
 	bool needs_known; /* needs.h has computed `needs` */
 	uint32_t needs;
@@ -118,8 +120,8 @@ struct statement_script {
 	bool verbatim; /* set by the caller: literals stay in the text */
 	bool uncached; /* likewise: the cache stays as it is */
 	bool reused; /* likewise: its values are parameters, so even a long text will come again */
-	/* literals.h: the parameters of the text's only statement; 0: it has those of the request
-	 */
+	/* How many literals of the text's only statement were replaced by parameters (literals.h).
+	 * 0: it uses the request's parameters. */
 	uint32_t literals_n;
 	struct buf literals, parameterized; /* their values, and the text without them */
 };

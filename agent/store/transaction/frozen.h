@@ -5,16 +5,17 @@
  * thread nor leadership. Its first step freezes what SQLite has committed; the caller waits until
  * that is new enough. Every answer's index is the namespace's newest entry in the snapshot.
  *
- * A step with a context adds the transaction's own rows (nonlocking.h). They go into an overlay
- * (overlay.h), on which all later queries run. Rows of tables that the snapshot lacks are dropped.
+ * A step may carry the rows that its transaction has written (nonlocking.h) in its `context`. They
+ * go into an overlay (overlay.h), on which all later queries run. Rows of tables that the snapshot
+ * lacks are dropped.
  *
  * A snapshot ends with ROLLBACK, with the client's next one, or by the time limits of transactions.
  * Its steps then get ERR_CONFLICT. Bounds: transactions.open_max snapshots, and FROZEN_SPARE_MAX
  * idle connections for reuse.
  *
- * A native transaction owns its snapshot (view.h), which then has no limits of its own. Any thread
- * may read it until the transaction writes or ends. If one is doing so at that moment, it ends the
- * snapshot when it has finished.
+ * A transaction at the native protocol's isolation level owns its snapshot (view.h), which then has
+ * no limits of its own. Any thread may read it until the transaction writes or ends. If one is
+ * doing so at that moment, it ends the snapshot when it has finished.
  *
  * Threads: any.
  */

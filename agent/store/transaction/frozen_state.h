@@ -12,7 +12,7 @@ struct frozen {
 	uint64_t client, number; /* client 0: it has ended */
 	bool busy;		 /* in use by a thread */
 	bool owned;		 /* by a native transaction */
-	bool lasting;		 /* only its session ends it */
+	bool lasting;		 /* no time limit applies; only its session ends it */
 	uint64_t begun_ms, used_ms;
 	uint64_t ns;
 	char *dir;

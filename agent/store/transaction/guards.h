@@ -5,8 +5,8 @@
  *
  *   - At COMMIT the guards whose tables have changed run again (validate.h), and a phantom ends the
  *     transaction. This alone is the guarantee.
- *   - To make that rare, a writer runs the guards of others, and waits if one finds its rows. It
- *     does not if it is large or is offloaded, and it runs a limited number.
+ *   - To make that rare, a writer runs the guards of others, and waits if one finds its rows. A
+ *     large or offloaded write skips this, and any other runs only a limited number of guards.
  *
  * Threads: the store's.
  */
@@ -23,7 +23,7 @@ struct guard {
 	size_t text_n;
 	struct finder_keys keys;
 	struct table_list tables; /* all that it reads */
-	uint64_t sum;		  /* of the rows' names */
+	uint64_t sum;		  /* checksum of the lock names of the rows that it found */
 	uint64_t stamp, records;  /* the history's stamp and the record count when it ran */
 	bool timed;
 	bool undone; /* some of those records were rolled back, so it cannot be repeated */

@@ -7,7 +7,7 @@
 #include "agent/store/transaction/offload.h"
 
 enum offload_state {
-	OFFLOAD_WANTED, /* … or is running */
+	OFFLOAD_WANTED, /* it is to be offloaded, or is running */
 	OFFLOAD_BACK,
 	OFFLOAD_REFUSED, /* must run on the writer */
 };

@@ -2,8 +2,8 @@
  *
  * When transactions take turns on the writer, applying everything for every step costs time in the
  * square of their length. But a statement needs only the records of the tables that it reads, and
- * usually none if it inserts rows or finds one by a unique key. So the transaction becomes live
- * with no records applied, and the statement adds what it needs.
+ * usually none if it inserts rows or finds one by a unique key. So the step begins with none of the
+ * records applied, and the statement adds what it needs.
  *
  * The result counts only if the statement has touched no row or key that the missing records
  * concern; the transaction's locks show that. Otherwise, and after any SQL error, run.needs_all is

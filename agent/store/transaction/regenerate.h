@@ -2,9 +2,10 @@
  *
  * SQLite chooses the number after both the table's counter and its largest rowid, and has no hook
  * for that. So the step runs with the counters set back, and with the rows that have larger numbers
- * deleted. Triggers and RETURNING then see the right numbers. Afterwards the counters are restored.
- * If rows were hidden, everything is undone and the step's records are applied to the real state,
- * which checks their keys against those rows. No record lowers a counter.
+ * temporarily deleted (hidden). Triggers and RETURNING then see the right numbers. Afterwards the
+ * counters are restored. If rows were hidden, everything is undone and the step's records are
+ * applied to the real state, which checks their keys against those rows. No record lowers a
+ * counter.
  *
  * The step must run again with fresh numbers if
  *   - it has generated other numbers, which might belong to somebody else;

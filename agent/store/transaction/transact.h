@@ -37,25 +37,29 @@ struct transaction {
 	enum isolation level;
 	struct namespace *ns; /* NULL: it has ended */
 	struct transaction *next;
-	struct frozen *view;	 /* its snapshot; NULL: none, or put off (view.h) */
+	struct frozen *view;	 /* its snapshot; NULL: none, or deferred (view.h) */
 	struct offload *offload; /* its last write, while that is offloaded; or NULL */
 	bool awaits_checkpoint;	 /* namespace_view_begins() has refused its snapshot */
 	uint64_t begun;		 /* version when it began: a snapshot must not be older */
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
 	bool dated;	/* false: neither exists yet, and `since` is the stamp at its start */
 	bool wrote;	/* it uses the writer from now on */
-	bool was_writable;  /* as in store_request, for any step */
+	bool was_writable;  /* one of its steps ran while the namespace was not read-only */
 	bool answered;	    /* a step was executed */
 	uint64_t first;	    /* version at its first write */
 	struct buf records; /* head, BEGIN, items; no END */
 	size_t items_at;
 	struct large_write *parts; /* the records before those (large.h); or NULL */
 	uint64_t rows;
-	bool other_format;    /* some may be from before FEED_ROWS was changed */
-	bool related;	      /* write_set_relates() holds for them */
+	/* Some records may be from before the setting FEED_ROWS was changed. */
+	bool other_format;
+	/* Triggers and foreign keys must be off when its records are applied again
+	 * (write_set_relates()). */
+	bool related;
 	size_t counted_bytes; /* bytes of `records` that are included in the store's sum */
 	int64_t changes, last_rowid;
-	struct statement_tables counters; /* that its records may change (rows/sequence.h) */
+	/* Tables whose AUTOINCREMENT counters its records may change (rows/sequence.h). */
+	struct statement_tables counters;
 	struct savepoints savepoints;
 	/* partial.h */
 	uint64_t changed_tables, keyed_tables, parent_tables; /* of all its write sets */

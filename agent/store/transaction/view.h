@@ -31,8 +31,9 @@ int view_recover(struct namespace *ns, struct err *e);
  * is gone. Other errors may leave the namespace broken (steps_lost). */
 int view_read(struct transaction *t, struct store_request *r, bool *ret_writes, struct err *e);
 
-/* Call before these requests change anything: takes a snapshot that was put off, unless all are its
- * transaction's. If it cannot be had, the transaction ends. An error concerns the whole batch. */
+/* Call before these requests change anything: takes a transaction's deferred snapshot, unless all
+ * the requests belong to that transaction. If it cannot be had, the transaction ends. An error
+ * concerns the whole batch. */
 int view_secure(struct namespace *ns, struct store_request *const *requests, size_t n,
 		struct err *e);
 
