@@ -10,8 +10,8 @@
  *      transfer has failed, it executes them.
  *
  * An automatic handover is called off if the executor does not drain in time. Any other kind goes
- * ahead, which aborts the transactions that are still open. A node that leaves first gives them a
- * grace period, in which only new transactions wait.
+ * ahead, which aborts the transactions that are still open. If the node is leaving, they first
+ * get a grace period, in which only new transactions wait.
  *
  * Invariant: every drain is followed by a release, within the grace period, the drain's limit and
  * two election timeouts. A group has one handover at a time.

@@ -147,8 +147,9 @@ int rejoin_init(struct rejoin *r, const struct agent_conf *conf, const struct di
 		rc = flag_file_find(conf, disk, "rejoining", &rejoining, e);
 	if (rc < 0 || (empty && (founding || joining)))
 		return rc;
-	/* In a cluster of one there is no other node that could have its vote. `rejoining &&
-	 * blank`: the node crashed when the adopted terms were durable in only some groups. */
+	/* all_reported() is true at once in a cluster of one, where this node cannot have voted for
+	 * another. `rejoining && blank`: the node crashed when the adopted terms were durable in
+	 * only some groups. */
 	if ((empty || (rejoining && blank)) && !all_reported(r)) {
 		r->asking = true;
 		r->abstaining = true;

@@ -13,8 +13,8 @@
  *           needed to apply entries of other leaders, and for SQLite to read at all (the index of
  *           its WAL grows, and is rebuilt at each start).
  *
- * A follower applies whatever is committed. So a node with enough space also refuses growth if
- * every majority includes a tight voter, which would otherwise lose its reserve to it.
+ * A follower applies whatever is committed. So a leader with enough space also refuses growth
+ * if every majority includes a tight voter, since the new data would use up that voter's reserve.
  *
  * The file `ballast` keeps DISK_BALLAST_BYTES for one more start: an agent that finds its disk full
  * even without the reserve deletes it, and can then serve reads. It is made again when there is

@@ -20,8 +20,8 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 					   struct slice name);
 /* Is the stored table another user's, and so left out of SHOW and information_schema? */
 bool per_user_hides(struct emit *m, struct slice stored);
-/* The stored name of the trigger that the caller means (agent/sql/own_names.h). `creates`: on the
- * caller's own table. */
+/* The stored name of the trigger that the caller means (agent/sql/own_names.h). `creates`: the
+ * name is for a new trigger on the caller's own table. */
 struct slice per_user_trigger(struct emit *m, const struct catalog *c, struct slice name,
 			      bool creates);
 /* The index in SQLite's SQL that has this name on the stored table; or NULL. */

@@ -24,8 +24,8 @@ struct plan_context {
 	struct lifting *lifting;     /* expr/lift.h; NULL: literals stay in the SQL */
 	void *ctx;
 	struct shard_choice *shard; /* set by plan_next(): user_shards.h */
-	/* Likewise: a function for each row assigns user variables, so planning must begin again
-	 * and look for them. */
+	/* Set during planning: a stored function that is called for each row assigns user
+	 * variables, so planning must begin again and look for them. */
 	bool *functions_assign;
 };
 

@@ -6,8 +6,8 @@
  * transfer or after its own link to that leader was reported broken. A lease binds it even
  * then (lease.h).
  *
- * Vote requests and granted votes are sent only after term and vote are durable: the step that
- * reports this sends them (raft_election_durable).
+ * Vote requests and granted votes are sent only after term and vote are durable:
+ * raft_election_durable() sends them.
  */
 #ifndef DROVER_AGENT_RAFT_ELECTION_H
 #define DROVER_AGENT_RAFT_ELECTION_H

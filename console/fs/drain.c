@@ -262,7 +262,8 @@ static int wait_for_writers(struct drain *d, uint64_t refuses_since_ms, struct e
 	return rc;
 }
 
-/* A removal that begins after the last probe finds all the copies that were recorded here. */
+/* Repeats until the nodes that received copies are all still staying. If another node's removal
+ * begins after that last probe, it finds the copies that were recorded here, and moves them. */
 static int move_rest(struct drain *d, struct err *e)
 {
 	struct drain_result *r = &d->result;

@@ -189,7 +189,8 @@ static int refuse_non_admin(struct err *e)
 			 "this operation");
 }
 
-/* The role outlasts a routine, so its definer's rights are not enough. */
+/* drover_replication_role stays set after a routine returns, so the session's own account must be
+ * an admin, not only the routine's definer. */
 static int check_replication_role(const struct mysql_session *s, const char *name, struct err *e)
 {
 	if (is_global(name))

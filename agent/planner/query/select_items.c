@@ -403,7 +403,8 @@ static void add_star(struct select *s, const struct ast *x)
 
 void select_items(struct select *s)
 {
-	/* SQLite would say so too, but names are searched in this list. */
+	/* SQLite would refuse too, but only after each name has been searched for in a huge list.
+	 */
 	if (ast_count(ast_find(s->x, AST_ITEMS)) > COLUMNS_MAX)
 		emit_fail(s->m, 1117, "HY000", "Too many columns in result set: the limit is %d",
 			  COLUMNS_MAX);

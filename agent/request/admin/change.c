@@ -214,8 +214,9 @@ static bool is_patient(const struct online_progress *own)
 	return own->ready_for_ms < PATIENCE_MS || own->ready_for_ms < own->age_ms / 2;
 }
 
-/* Has the preparation failed for a restore whose rows violate the index? The writer can still
- * restore such an index (agent/store/derived/derived.h), so the request goes there. */
+/* Has the preparation failed for a restore whose rows violate the index? These two flags mark a
+ * restore. The writer can still create such an index, as a suspended one
+ * (agent/store/derived/derived.h), so the request goes there. */
 static bool is_refused_restore(const struct job *job, const struct online_progress *own)
 {
 	return own->err.code == ERR_SQL && job->sql.flags & SQL_BRIEF &&

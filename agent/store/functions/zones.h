@@ -14,7 +14,7 @@
 enum zones_mode {
 	ZONES_APPLY, /* a log entry: never, because entries of 0.2.0 carry no rules and must apply
 		      */
-	ZONES_READ,  /* a query: except in CONVERT_TZ(), which returns NULL as in MySQL */
+	ZONES_READ,  /* a query: yes, but CONVERT_TZ() returns NULL as in MySQL */
 	ZONES_WRITE, /* always */
 };
 

@@ -25,7 +25,8 @@ bool executed_needs_receipt(const struct run *run);
 /* `inserted` has the table and the versions_key() of each inserted row that has a key. */
 int executed_put_receipt(struct run *run, struct slice inserted, struct err *e);
 
-/* Whether an outcome lookup has taken the place of the request with this response (record.h). */
+/* Whether this stored response says that the request was never executed, and now cannot be: a
+ * client asked for its outcome first (common/proto/outcome.h). */
 bool executed_is_cancelled(struct slice answer);
 /* As resolve_transaction(), for a transaction that the cluster has executed with `answer`. */
 int executed_settle(struct resolver *m, struct slice answer, struct err *e);

@@ -48,7 +48,8 @@ static int create_index(struct draft *d, struct connection *c, struct slice text
 	return code == 0 ? run_text(c, text, e) : code < 0 ? code : 0;
 }
 
-/* The old rows need not satisfy the old table's checks, but the new ones must. */
+/* CHECK constraints are off while existing rows are copied to the worker's file, and on here, so
+ * that the converted rows must satisfy those of the new table. */
 static int run_script(struct draft *d, struct connection *c, struct err *e)
 {
 	struct logged_sql s;

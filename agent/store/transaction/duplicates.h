@@ -1,8 +1,8 @@
 /* Locks the rows that make a write fail or skip a row, as InnoDB does.
  *
- * A client that is told of a duplicate relies on it until its transaction ends. So a row with the
- * same primary key is locked in shared mode, and of one with another unique key only the keys are.
- * Outside of transactions the write only waits for these locks.
+ * A client that is told of a duplicate relies on it until its transaction ends. So a row that
+ * collides on the primary key is locked in shared mode. If it collides on a secondary unique key,
+ * only its key values are locked. Outside of transactions the write only waits for these locks.
  *
  * SQLite does not say which row was in the way, so it is made to:
  *

@@ -108,7 +108,8 @@ static int check_full_text(const struct restore_item *r, const struct layout_tab
 	return 0;
 }
 
-/* Not part of restore_item_check, because an installed file loses nothing. */
+/* Only a copy row by row would lose rows that cannot be read. A file that is installed whole keeps
+ * them, so this is not part of restore_item_check(). */
 static int check_readable(const struct restore_item *r, struct err *e)
 {
 	struct layout l = {0};

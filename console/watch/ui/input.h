@@ -7,7 +7,8 @@
 struct input {
 	const char *label, *help; /* static */
 	const char *text;	  /* the initial one */
-	/* NULL, or UI_FILTER_MAX bytes that follow the text as it is typed. Esc empties them. */
+	/* NULL, or a buffer of UI_FILTER_MAX bytes that is kept equal to the text. Esc empties it.
+	 */
 	char *filter;
 	/* Called on Enter, after the input has closed. May be NULL. */
 	void (*done)(struct ui *ui, const char *text);

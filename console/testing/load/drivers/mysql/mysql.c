@@ -186,7 +186,8 @@ static struct mysql_table *find_table(struct mysql *m, const struct data_table *
 	return &m->tables[m->tables_n++];
 }
 
-/* Prepares a statement unless that was done, an INSERT for so many rows. */
+/* Prepares a statement unless it is prepared already. An INSERT is prepared again if rows_n
+ * differs. */
 static int prepare(struct mysql *m, struct mysql_table *t, enum prepared which, uint32_t rows_n,
 		   struct err *e)
 {
