@@ -21,7 +21,8 @@
  * Values are converted by each change of their table since the file was made, as ALTER TABLE has
  * converted the stored ones. If those changes are not known, retype.h converts them.
  *
- * A table that was dropped is created again, with its indexes and triggers.
+ * A table that was dropped is created again by the file's statements, with its indexes and
+ * triggers. That is refused if a table or column that its foreign keys name has been renamed.
  *
  * Threads: one.
  */
@@ -143,6 +144,11 @@ int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
 			 struct copy_rows_table *t, struct err *e);
 const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_rows_table *t,
 				  const struct texts *live, const char *name);
+/* Private: for a foreign key of a dropped table. `live` lists the columns of the namespace's table
+ * r->parent. ERR_REFUSED: the referenced table or one of its referenced columns was renamed. */
+int copy_rows_check_parent(const struct copy_rows *m, const struct texts *file,
+			   const struct copy_rows_table *t, const struct copy_rows_reference *r,
+			   const struct texts *live, struct err *e);
 /* Private: plans t->conversion. Returns 1, or 0 if the table's history is not known. */
 int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struct err *e);
 

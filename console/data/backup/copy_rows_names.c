@@ -106,6 +106,36 @@ const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_r
 	return name_with(m->live_ids, t->id, live, id_of(m->file_ids, t->id, name));
 }
 
+static int refuse_renamed(const struct copy_rows_table *t, const char *old, const char *now,
+			  struct err *e)
+{
+	return err_set(e, ERR_REFUSED,
+		       "table %s cannot be recreated, because its foreign key names %s, which is "
+		       "now called %s; "
+		       "rename that back for the restore, or restore the file into a new namespace "
+		       "with -d",
+		       t->name, old, now);
+}
+
+int copy_rows_check_parent(const struct copy_rows *m, const struct texts *file,
+			   const struct copy_rows_table *t, const struct copy_rows_reference *r,
+			   const struct texts *live, struct err *e)
+{
+	const struct copy_rows_table parent = {.id = id_of(m->file_ids, 0, r->parent)};
+	const char *now = name_with(m->live_ids, 0, &m->live_tables, parent.id);
+
+	if (!m->has_ids || !now || has_namesake(m, file, r->parent))
+		return 0;
+	if (strcasecmp(now, r->parent) != 0)
+		return refuse_renamed(t, r->parent, now, e);
+	for (size_t i = 0; i < r->to.n; i++) {
+		now = copy_rows_find_column(m, &parent, live, r->to.at[i]);
+		if (now && strcasecmp(now, r->to.at[i]) != 0)
+			return refuse_renamed(t, r->to.at[i], now, e);
+	}
+	return 0;
+}
+
 /* Appends the change that led to a version. Returns 1, or 0 if the namespace does not know it. */
 static int read_change(struct copy_rows *m, struct copy_rows_table *t, int64_t version,
 		       struct err *e)

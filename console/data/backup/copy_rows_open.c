@@ -308,7 +308,24 @@ static int take_kind(void *ctx, const struct value *v, struct err *e)
 	return 0;
 }
 
-static int define(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
+static int check_parents(struct copy_rows *m, const struct texts *file,
+			 const struct copy_rows_table *t, struct err *e)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < t->references_n && !rc; i++) {
+		struct value name = value_text(slice_str(t->references[i].parent));
+		struct texts live = {0};
+		rc = each_live(m, COLUMNS, &name, take_text, &live, e);
+		if (!rc)
+			rc = copy_rows_check_parent(m, file, t, &t->references[i], &live, e);
+		texts_done(&live);
+	}
+	return rc;
+}
+
+static int define(struct copy_rows *m, const struct texts *file, struct copy_rows_table *t,
+		  struct err *e)
 {
 	struct value name = value_text(slice_str(t->name));
 	int kind = 0, rc = each_live(m, KIND, &name, take_kind, &kind, e);
@@ -323,6 +340,8 @@ static int define(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 		rc = each(m, t, REFERENCES, take_reference, t, e);
 	if (!rc)
 		rc = each(m, t, TRIGGERS, take_trigger, &(struct triggers){m, t}, e);
+	if (!rc && t->is_gone)
+		rc = check_parents(m, file, t, e);
 	if (!rc && t->is_gone)
 		rc = each_local(m, MAKES, &name, take_text, &t->makes, e);
 	return rc;
@@ -511,7 +530,8 @@ int copy_rows_open(struct copy_rows *m, const struct copy_rows_options *o, struc
 		struct copy_rows_table *t = &m->tables[m->tables_n++];
 		t->file_name = names.at[i];
 		names.at[i] = NULL;
-		rc = copy_rows_find_table(m, &have.tables, t, e) ? e->code : define(m, t, e);
+		rc = copy_rows_find_table(m, &have.tables, t, e) ? e->code
+								 : define(m, &have.tables, t, e);
 	}
 	if (!rc)
 		rc = sort(m, e);

@@ -156,7 +156,10 @@ int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_ro
 		else if (needs_default &&
 			 copy_rows_rules_find(without_default, c->name) < without_default->n)
 			snprintf(r->obstacle, sizeof r->obstacle,
-				 "the default of the new column %.*s", SHOWN(c->name));
+				 "the default of the new column %.*s%s", SHOWN(c->name),
+				 c->flags & MY_DEFAULT_IS_SQL
+					 ? ""
+					 : ", which is NOT NULL without a DEFAULT clause");
 	}
 	*ret_rules = r;
 	return 0;

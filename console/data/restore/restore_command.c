@@ -151,25 +151,26 @@ const struct command command_restore = {
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "restore a cluster, a namespace or only missing rows from a backup",
-	.details = "Writes the tables, rows, indexes, views and triggers of FILE to the running "
-		   "cluster, then compares the two. The namespace is created if needed; one that "
-		   "holds data is refused unless --yes is given to drop that data; stop its "
-		   "applications first. FILE may be any SQLite database, or a directory from "
-		   "'drover backup DIR/'. Its users and settings are restored if the cluster has "
-		   "none of its own.\n\n"
-		   "URL is the repository of a continuous backup, which is restored as of --until, "
-		   "or else its latest time. With --into or --only, the default is the cluster's "
-		   "own. See drover-backup(7).\n\n"
-		   "After 'drover init', restore DIR or URL without starting the cluster: the "
-		   "files are then installed directly on the nodes, which is much faster, and the "
-		   "cluster is started.\n\n"
-		   "With --into nothing is dropped: an emptied or dropped table gets its rows back "
-		   "and keeps newer ones. '-n' shows how many rows each table lacks. It is safe to "
-		   "repeat.\n\n"
-		   "For point-in-time recovery, --until and --changes first apply later changes to "
-		   "a copy of the backup (in TMPDIR, else /var/tmp). A time is '2026-01-31 "
-		   "23:59:59' in UTC, or 2026-01-31T23:59:59.5+01:00. A position is SEQ or SEQ/TX, "
-		   "as 'drover search wal' shows it. See drover-backup(7).",
+	.details =
+		"Writes the tables, rows, indexes, views and triggers of FILE to the running "
+		"cluster, then compares the two. The namespace is created if needed; one that "
+		"holds data is refused unless --yes is given to drop that data; stop its "
+		"applications first. FILE may be any SQLite database, or a directory from "
+		"'drover backup DIR/'. Its users and settings are restored if the cluster has "
+		"none of its own.\n\n"
+		"URL is the repository of a continuous backup, which is restored as of --until, "
+		"or else its latest time. With --into or --only, the default is the cluster's "
+		"own. See drover-backup(7).\n\n"
+		"After 'drover init', restore DIR or URL without starting the cluster: the "
+		"files are then installed directly on the nodes, which is much faster, and the "
+		"cluster is started.\n\n"
+		"With --into nothing is dropped: an emptied or dropped table gets its rows back "
+		"and keeps newer ones. '-n' shows how many rows each table lacks. It is safe to "
+		"repeat, but --run-triggers fires triggers for each row that is written again.\n\n"
+		"For point-in-time recovery, --until and --changes first apply later changes to "
+		"a copy of the backup (in TMPDIR, else /var/tmp). A time is '2026-01-31 "
+		"23:59:59' in UTC, or 2026-01-31T23:59:59.5+01:00. A position is SEQ or SEQ/TX, "
+		"as 'drover search wal' shows it. See drover-backup(7).",
 	.flags = restore_flags,
 	.run = run_restore,
 };

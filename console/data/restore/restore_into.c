@@ -153,7 +153,7 @@ static void tell_notes(const struct into *i)
 		if (t->added.n)
 			fprintf(stderr,
 				"drover restore: table %s has new columns: %s; restored rows get "
-				"the default\n",
+				"the current default\n",
 				t->name, names);
 		if (!t->is_gone && t->keys_n == 0)
 			fprintf(stderr,
@@ -272,6 +272,17 @@ static void tell_left(const struct into *i)
 {
 	for (size_t k = 0; k < i->m.tables_n; k++) {
 		const struct copy_rows_table *t = &i->m.tables[k];
+		if (i->m.o.overwrite && t->different)
+			fprintf(stderr,
+				"drover restore: %" PRIu64
+				" row%s of %s still differ%s: the file's values violate a key or "
+				"another constraint now, or %s changed them again; -d restores the "
+				"file in "
+				"another namespace for comparison\n",
+				t->different, text_plural(t->different), t->name,
+				t->different == 1 ? "s" : "",
+				i->m.o.run_triggers ? "triggers or other clients"
+						    : "other clients");
 		if (!t->missing)
 			continue;
 		fprintf(stderr,
@@ -289,11 +300,12 @@ static void tell_left(const struct into *i)
 static void print_end(const struct into *i, uint64_t missing, uint64_t different)
 {
 	uint64_t back = decrease(missing, sum_missing(i)), left = sum_different(i);
+	uint64_t replaced = decrease(different, left);
 	char newer[80] = "newer writes were kept";
 
-	if (i->m.o.overwrite && different > left)
-		snprintf(newer, sizeof newer, "%" PRIu64 " changed row%s overwritten",
-			 different - left, different - left == 1 ? " was" : "s were");
+	if (i->m.o.overwrite && different)
+		snprintf(newer, sizeof newer, "%" PRIu64 " changed row%s overwritten", replaced,
+			 replaced == 1 ? " was" : "s were");
 
 	if (!i->written && missing + different == 0 && i->has_gaps)
 		printf("No rows were found to restore into %s, but see the notes above\n",
@@ -313,11 +325,12 @@ static void print_end(const struct into *i, uint64_t missing, uint64_t different
 		printf("%" PRIu64 " row%s restored into %s%s; %s\n", back,
 		       back == 1 ? " was" : "s were", i->o->namespace,
 		       i->once ? ", in one transaction" : "", newer);
-	if (left)
-		printf("%" PRIu64
-		       " row%s different from %s and %s: --overwrite would replace them\n",
-		       left, left == 1 ? " is" : "s are", i->o->shown,
-		       i->written ? "left unchanged" : "would be kept");
+	if (left && !(i->written && i->m.o.overwrite))
+		printf("%" PRIu64 " row%s different from %s and %s\n", left,
+		       left == 1 ? " is" : "s are", i->o->shown,
+		       i->m.o.overwrite ? "would be overwritten"
+		       : i->written	? "left unchanged: --overwrite would replace them"
+					: "would be kept: --overwrite would replace them");
 }
 
 static int compare(struct into *i, struct err *e)
@@ -367,7 +380,7 @@ static int work(struct into *i, int *ret_code, struct err *e)
 	if (i->o->cli->output == OUTPUT_TABLE)
 		print_end(i, missing, different);
 	fflush(stdout);
-	if (i->written && sum_missing(i)) {
+	if (i->written && (sum_missing(i) || (i->m.o.overwrite && sum_different(i)))) {
 		tell_left(i);
 		*ret_code = EXIT_FAILED;
 	}

@@ -155,6 +155,26 @@ run d search wal table:main.twice op:update -o json
 run_is 0 'an update of one of two timestamps is undone' d undo "$(j '$_->{matches}[0]{position}')" -d main --yes
 rows_are 'SELECT s, YEAR(a), YEAR(b) FROM twice' 1:2001:2002 'and both are as before'
 
+my "CREATE TABLE shifted(id INT PRIMARY KEY, a INT UNIQUE); INSERT INTO shifted VALUES(1, 1), (2, 2);
+	CREATE TABLE owner(id INT PRIMARY KEY, n INT UNIQUE); INSERT INTO owner VALUES(1, 2), (2, 1);
+	CREATE TABLE owned(id INT PRIMARY KEY, o INT, FOREIGN KEY(o) REFERENCES owner(id) ON DELETE CASCADE);
+	INSERT INTO owned VALUES(1, 1), (2, 2)"
+must backup "$WORK/keys.db"
+from_keys() { d restore "$WORK/keys.db" --into main --table "$@"; }
+my 'UPDATE shifted SET a = a - 1 ORDER BY a'
+run_is 0 'a dry run counts different rows' from_keys shifted --overwrite -n
+like "$out" '2 rows are different .* would be overwritten' 'and says what --overwrite does to them'
+run_is 1 'a row that cannot be overwritten is a failure' from_keys shifted --overwrite --yes
+like "$err" '1 row of shifted still differs: .* violate a key' 'with its cause'
+my 'DROP TABLE owned; RENAME TABLE owner TO holder'
+run_is 8 'a table is not recreated if its parent was renamed' from_keys owned
+like "$err" 'names owner, which is now called holder' 'which is explained'
+my 'RENAME TABLE holder TO owner; ALTER TABLE owner RENAME COLUMN id TO n, RENAME COLUMN n TO id'
+run_is 8 'nor if its foreign key would refer to another column' from_keys owned
+my 'ALTER TABLE owner RENAME COLUMN id TO n, RENAME COLUMN n TO id'
+run_is 0 'until the old names are back' from_keys owned
+rows_are 'DELETE FROM owner WHERE id = 1; SELECT * FROM owned' 2:2 'and then the right row cascades'
+
 must backup enable "$WORK/repository"
 my 'UPDATE computed SET v = 15; DELETE FROM computed'
 run d search wal table:main.computed op:delete -o json

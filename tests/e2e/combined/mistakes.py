@@ -6,9 +6,11 @@ from draft import Draft, Statement
 from errors import RENAMED, Failed, Kind, expect
 from schema import COLUMNS, DATA, to_row
 
-# A schema change while the command runs. For a restore, it drops a trigger or column that a job had added.
+# A schema change while the command runs. For a restore, it drops a trigger or column that a job had added,
+# or converts the rows before they are compared again.
 ALTERED = Kind("altered during a repair", ("exit 8", "was altered at .* while the undo was running"),
                ("exit 8", r"table \w+ was dropped or renamed since"),
+               ("exit 1", r"rows? of \w+ still differ"),
                ("exit 1", r"(no such trigger:|no such column:|no column named) (\w+\.)?x\d+ "))
 
 
