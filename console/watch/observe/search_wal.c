@@ -257,7 +257,9 @@ static void add_note(json_t *result, json_t *take_note)
 	json_decref(take_note);
 }
 
-/* A table's changes after it has lost the wanted name are not searched, so say where they are. */
+/* A table's changes after it has lost the wanted name are not searched, so say where they are.
+ * The table's last name is unknown: the search runs backwards, so it has passed any later rename
+ * before it learns that the table is wanted. */
 static void note_renames(json_t *result, const json_t *renames)
 {
 	size_t n = json_array_size(renames);
@@ -267,8 +269,8 @@ static void note_renames(json_t *result, const json_t *renames)
 		const struct tx_position p = {json_field_count(r, "seq"),
 					      json_field_count(r, "tx")};
 		add_note(result,
-			 json_sprintf("%s.%s was renamed at %s; table:%s finds its changes before "
-				      "and after that.",
+			 json_sprintf("%s.%s was renamed at %s; table:%s finds its later changes, "
+				      "up to any further rename.",
 				      json_field_text(r, "namespace"), json_field_text(r, "from"),
 				      tx_position_text(p).text, json_field_text(r, "to")));
 	}

@@ -50,9 +50,15 @@ def renames():
     check("a former name finds the changes until then", inserted("table:bills"), everything[:2])
     position = found("position", "table:orders", "rename")[-1]
     check("and says where the later ones are", result("table:bills", "op:insert")["summary"].splitlines()[1],
-          f"shop.bills was renamed at {position}; table:orders finds its changes before and after that.")
+          f"shop.bills was renamed at {position}; table:orders finds its later changes, up to any further rename.")
     sql("RENAME TABLE orders TO spare, sales TO orders, spare TO sales")
     check("a swap is followed", inserted("table:spare"), everything)
+    sql("INSERT INTO sales VALUES(5)")
+    check("each search names the table's next name",
+          [re.findall(rf"shop\.{name} was renamed at \S+ table:(\w+)", result(f"table:shop.{name}")["summary"])
+           for name in ("bills", "orders", "spare")], [["orders"], ["spare"], ["sales"]])
+    check("and the last name finds the changes after the swap",
+          [inserted(f"table:shop.{name}", "key:5") for name in ("spare", "sales")], [[], ["shop.sales 5"]])
     cluster.native("BEGIN; CREATE TABLE a(id INTEGER PRIMARY KEY); INSERT INTO a VALUES(1); "
                    "ALTER TABLE a RENAME TO b; CREATE TABLE a(id INTEGER PRIMARY KEY); "
                    "INSERT INTO a VALUES(2); COMMIT", "shop")
