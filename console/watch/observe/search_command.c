@@ -38,8 +38,7 @@ static void print_hints(const json_t *matches)
 				dropped, dropped, json_field_text(match, "time"));
 	}
 	if (json_array_size(matches) >= SEARCH_LIMIT)
-		fputs("Add rows:100 to see only transactions that changed at least 100 rows.\n",
-		      stderr);
+		fputs("Add rows:100 to see only changes of at least 100 rows.\n", stderr);
 	if (has_position)
 		fputs("To reverse a transaction: drover undo POSITION -d DATABASE\n", stderr);
 }
@@ -90,8 +89,10 @@ const struct command command_search = {
 		"how far they looked. All terms must match. For logs: words, level:warn (and "
 		"above), node:n2. For wal: parts of a table's name or of a schema change, "
 		"table:shop.orders (also under its former names), key:7 or "
-		"key:COLUMN=VALUE, op:delete, user:ann, rows:1000 (transactions that changed at "
-		"least so many rows). For both: since:10m, until:2026-01-31T23:59 (UTC), "
+		"key:COLUMN=VALUE, op:delete, user:ann, rows:1000 (at least so many inserts, "
+		"updates or deletes, "
+		"counted separately for each transaction, table and operation; also DROP and "
+		"TRUNCATE). For both: since:10m, until:2026-01-31T23:59 (UTC), "
 		"limit:10 (default 500). If since: is older than the nodes' WAL, an admin's search "
 		"continues in the continuous backup. Exit code 3: some logs could not be searched.",
 	.flags = flags,

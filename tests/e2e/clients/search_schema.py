@@ -89,6 +89,15 @@ def schema_changes():
               (re.findall("includes the transaction that (.*);", text), "would" in text), (warnings, True))
 
 
+def row_counts():
+    database("counts", "CREATE TABLE t(id INT PRIMARY KEY, a INT)", "INSERT INTO t VALUES(1, 1), (2, 1)",
+             "INSERT INTO t VALUES(3, 1), (4, 1)", "BEGIN", "DELETE FROM t WHERE id < 3", "UPDATE t SET a = 0",
+             "COMMIT")
+    check("rows: counts each operation of a transaction separately",
+          [found("op", "table:counts.t", f"rows:{n}") for n in (2, 3)],
+          [["insert", "insert", "delete", "update"], []])
+
+
 def dropped_database():
     database("gone", "CREATE TABLE old(id INT PRIMARY KEY)", "INSERT INTO old VALUES(1)",
              "RENAME TABLE old TO t", "DROP DATABASE gone")
@@ -104,5 +113,5 @@ def dropped_database():
 
 
 eventually(lambda: cluster.mysql("main")("SELECT 1"), [(1,)])
-for case in (renames, schema_changes, dropped_database):
+for case in (renames, schema_changes, row_counts, dropped_database):
     case()
