@@ -88,13 +88,13 @@ const struct command command_search = {
 		"The agents search everything they keep, from the newest back; the last line says "
 		"how far they looked. All terms must match. For logs: words, level:warn (and "
 		"above), node:n2. For wal: parts of a table's name or of a schema change, "
-		"table:shop.orders (also under its former names), key:7 or "
-		"key:COLUMN=VALUE, op:delete, user:ann, rows:1000 (at least so many inserts, "
-		"updates or deletes, "
+		"table:shop.orders (also under its former names; a DROP INDEX or DROP TRIGGER "
+		"whose table is not in the log matches any table), key:7 or key:COLUMN=VALUE, "
+		"op:delete, user:ann, rows:1000 (at least so many inserts, updates or deletes, "
 		"counted separately for each transaction, table and operation; also DROP and "
-		"TRUNCATE). For both: since:10m, until:2026-01-31T23:59 (UTC), "
-		"limit:10 (default 500). If since: is older than the nodes' WAL, an admin's search "
-		"continues in the continuous backup. Exit code 3: some logs could not be searched.",
+		"TRUNCATE). For both: since:10m, until:2026-01-31T23:59 (UTC), limit:10 (default "
+		"500). If since: is older than the nodes' WAL, an admin's search continues in the "
+		"continuous backup. Exit code 3: some logs could not be searched.",
 	.flags = flags,
 	.run = run_search,
 };

@@ -98,6 +98,15 @@ def row_counts():
           [["insert", "insert", "delete", "update"], []])
 
 
+def dropped_trigger():
+    database("audit", "CREATE TABLE t(id INT PRIMARY KEY)")
+    cluster.native("CREATE TRIGGER watch AFTER INSERT ON t BEGIN SELECT 1; END", "audit")
+    cluster.native("DROP TRIGGER watch", "audit")
+    check("DROP TRIGGER names no table, so only a database's name excludes it",
+          [found("table", term, "drop trigger watch") for term in ("table:t", "table:ord", "table:shop.ord")],
+          [["audit"], ["audit"], []])
+
+
 def dropped_database():
     database("gone", "CREATE TABLE old(id INT PRIMARY KEY)", "INSERT INTO old VALUES(1)",
              "RENAME TABLE old TO t", "DROP DATABASE gone")
@@ -113,5 +122,5 @@ def dropped_database():
 
 
 eventually(lambda: cluster.mysql("main")("SELECT 1"), [(1,)])
-for case in (renames, schema_changes, row_counts, dropped_database):
+for case in (renames, schema_changes, row_counts, dropped_trigger, dropped_database):
     case()
