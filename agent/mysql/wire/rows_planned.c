@@ -1,4 +1,4 @@
-/* A result's columns as the planner types them, and as MariaDB 10.11 or MySQL 8.4 describes them. */
+/* A result's columns as the planner types them, and as MariaDB 10.11 or MySQL 8.4 reports them. */
 #include "agent/mysql/wire/rows.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/schema/table.h"

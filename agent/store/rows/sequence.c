@@ -196,6 +196,11 @@ static bool follower_value(struct capture *k, const char *table, const struct se
 	return old || inserted;
 }
 
+static bool is_lowered(const struct sequence_row *old, const struct sequence_row *now)
+{
+	return old && (!now || now->value < old->value);
+}
+
 static void send_row(struct capture *k, const struct sequence_row *old,
 		     const struct sequence_row *now, bool always)
 {
@@ -213,7 +218,7 @@ static void send_row(struct capture *k, const struct sequence_row *old,
 	write_set_table(k->write_set, WRITE_SET_USES, table_hash(table));
 	/* Records applied after others' writes can only raise counters (applier.grows). So a step
 	 * that lowers one counts as changing everything, which keeps other writers out. */
-	if (old && (!now || now->value < old->value) && !temporary_is(slice_str(table)))
+	if (is_lowered(old, now) && !temporary_is(slice_str(table)))
 		k->write_set->all |= k->write_set->step;
 }
 

@@ -50,12 +50,14 @@ def renames():
     check("a former name finds the changes until then", inserted("table:bills"), everything[:2])
     position = found("position", "table:orders", "rename")[-1]
     check("and says where the later ones are", result("table:bills", "op:insert")["summary"].splitlines()[1],
-          f"shop.bills was renamed at {position}; table:orders finds its later changes, up to any further rename.")
+          f"shop.bills was renamed at {position}; table:orders finds its later changes, up to any "
+          "further rename.")
     sql("RENAME TABLE orders TO spare, sales TO orders, spare TO sales")
     check("a swap is followed", inserted("table:spare"), everything)
     sql("INSERT INTO sales VALUES(5)")
     check("each search names the table's next name",
-          [re.findall(rf"shop\.{name} was renamed at \S+ table:(\w+)", result(f"table:shop.{name}")["summary"])
+          [re.findall(rf"shop\.{name} was renamed at \S+ table:(\w+)",
+                      result(f"table:shop.{name}")["summary"])
            for name in ("bills", "orders", "spare")], [["orders"], ["spare"], ["sales"]])
     check("and the last name finds the changes after the swap",
           [inserted(f"table:shop.{name}", "key:5") for name in ("spare", "sales")], [[], ["shop.sales 5"]])
@@ -91,8 +93,8 @@ def schema_changes():
 
 def row_counts():
     database("counts", "CREATE TABLE t(id INT PRIMARY KEY, a INT)", "INSERT INTO t VALUES(1, 1), (2, 1)",
-             "INSERT INTO t VALUES(3, 1), (4, 1)", "BEGIN", "DELETE FROM t WHERE id < 3", "UPDATE t SET a = 0",
-             "COMMIT")
+             "INSERT INTO t VALUES(3, 1), (4, 1)", "BEGIN", "DELETE FROM t WHERE id < 3",
+             "UPDATE t SET a = 0", "COMMIT")
     check("rows: counts each operation of a transaction separately",
           [found("op", "table:counts.t", f"rows:{n}") for n in (2, 3)],
           [["insert", "insert", "delete", "update"], []])
@@ -103,7 +105,8 @@ def dropped_trigger():
     cluster.native("CREATE TRIGGER watch AFTER INSERT ON t BEGIN SELECT 1; END", "audit")
     cluster.native("DROP TRIGGER watch", "audit")
     check("DROP TRIGGER names no table, so only a database's name excludes it",
-          [found("table", term, "drop trigger watch") for term in ("table:t", "table:ord", "table:shop.ord")],
+          [found("table", term, "drop trigger watch")
+           for term in ("table:t", "table:ord", "table:shop.ord")],
           [["audit"], ["audit"], []])
 
 

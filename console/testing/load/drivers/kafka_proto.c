@@ -129,7 +129,7 @@ void kafka_proto(const struct data_table *t, struct buf *b)
 /* Puts the length of what follows `at` in front of it. */
 static void put_length(struct buf *b, size_t at)
 {
-	uint8_t length[VARINT_MAX];
+	uint8_t length[VARINT_MAX] = {0};
 	struct buf encoded = {.data = length, .cap = sizeof length, .max = sizeof length};
 
 	wire_varint(&encoded, b->len - at);
