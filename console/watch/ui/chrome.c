@@ -90,7 +90,7 @@ static const char *how_long(const struct scrub_bar *s, char *ret_text, size_t si
 }
 
 /* The message below the view. The shown time is on its right. */
-struct message {
+struct chrome_message {
 	char text[600], time[64];
 	enum style style;
 	bool is_verdict;
@@ -98,7 +98,7 @@ struct message {
 };
 
 /* Finds the last message, or else the verdict. */
-static void find_message(const struct ui *ui, int w, struct message *ret)
+static void find_message(const struct ui *ui, int w, struct chrome_message *ret)
 {
 	static const enum style styles[] = {STYLE_GOOD, STYLE_WARN, STYLE_BAD};
 	const struct scrub_bar *s = &ui->scrub;
@@ -123,7 +123,7 @@ static void find_message(const struct ui *ui, int w, struct message *ret)
 
 int chrome_message_h(const struct ui *ui, struct pane screen)
 {
-	struct message message;
+	struct chrome_message message;
 	int widest, most = screen.h < TALL ? 2 : MESSAGE_H_MAX;
 
 	find_message(ui, screen.w, &message);
@@ -136,7 +136,7 @@ int chrome_message_h(const struct ui *ui, struct pane screen)
 
 static void draw_message(const struct ui *ui, struct pane p)
 {
-	struct message message;
+	struct chrome_message message;
 	struct slice line;
 
 	find_message(ui, p.w, &message);
