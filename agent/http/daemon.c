@@ -155,9 +155,12 @@ static int start(struct http_daemon *d, struct err *e)
 					   {MHD_OPTION_HTTPS_MEM_KEY, 0, d->pem[1]},
 					   {MHD_OPTION_END, 0, NULL}};
 	char said[REASONS_BYTES] = "";
-	unsigned flags = MHD_USE_EPOLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME |
-			 MHD_USE_ERROR_LOG | MHD_USE_TURBO |
-			 (tls ? MHD_USE_TLS : MHD_USE_NO_LISTEN_SOCKET);
+	/* A daemon that listens must not use epoll. There MHD_quiesce_daemon() races with the
+	 * workers to remove the listener from their epoll sets, and the loser aborts the process.
+	 */
+	unsigned flags = MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG | MHD_USE_TURBO |
+			 (tls ? MHD_USE_TLS | MHD_USE_POLL_INTERNAL_THREAD
+			      : MHD_USE_NO_LISTEN_SOCKET | MHD_USE_EPOLL_INTERNAL_THREAD);
 	/* Without TLS, direct.c enforces the connection limit. */
 	unsigned most = conf->http_connections + (tls ? 0 : SPARE);
 

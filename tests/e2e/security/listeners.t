@@ -179,5 +179,10 @@ cp "$WORK/second.key" "$C/node2/http.key"
 kill -HUP "$(pid_of 2)"
 holds 'a new certificate is taken up by the running agent' until_true 60 shows second
 holds 'and what was open stays' kill -0 "$feed"
+must_write 'CREATE TABLE after_renewal(n)'
+holds 'the feed gets new changes' until_true 60 grep -q after_renewal "$WORK/secure"
+many='WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 200000) SELECT i FROM s'
+like "$(ask "$secure" "$many" --cacert "$WORK/second.crt" -u ben:two -H 'Accept: application/x-ndjson' | tail -n 1)" \
+	'"success","row_count":200000,' 'a large result is streamed'
 run_is 0 'it stops in order' d stop 2 --yes
 finish
