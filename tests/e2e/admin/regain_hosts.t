@@ -44,8 +44,8 @@ like "$err" 'user ann has no certificate of the new CA' 'with a warning'
 holds 'HTTPS no longer uses it' until_true 60 exits_with 60 https "$LOST/keys/ca.crt"
 run_is 0 'but the new one' https "$WORK/both.crt"
 writers_ok
-run on_host 2 'find /var/lib/drover/prod-n2 ! -user drover'
-is "$code $out" '0 ' 'the service account owns all files'
+run on_host 2 "find /var/lib/drover/prod-n2 -ignore_readdir_race -printf '%u\n' | sort -u"
+is "$code $out" '0 drover' 'the service account owns all files'
 run_is 0 'a rolling restart works' d restart --rolling all --yes
 
 # --- lost again; n3 returns only after the old CA was retired ---

@@ -22,8 +22,9 @@ serves() { # HOST: HTTPS and MySQL, with a verified certificate
 
 is_service() { # HOST INSTANCE
 	run on_host "$1" "cd /var/lib/drover/$2 && systemctl start droverd@$2 && systemctl is-enabled droverd@$2 &&
-		systemctl show -p Type --value droverd@$2 && stat -c %U /proc/\$(cat droverd.pid) && find . ! -user drover"
-	is "${out//$'\n'/ }" 'enabled notify drover' "$2 is a service of the account drover, which owns all its files"
+		systemctl show -p Type --value droverd@$2 && stat -c %U /proc/\$(cat droverd.pid) &&
+		find . -ignore_readdir_race -printf '%u\n' | sort -u"
+	is "${out//$'\n'/ }" 'enabled notify drover drover' "$2 is a service of the account drover, which owns all its files"
 }
 
 # --- init and up ---
