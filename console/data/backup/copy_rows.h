@@ -22,7 +22,8 @@
  * converted the stored ones. If those changes are not known, retype.h converts them.
  *
  * A table that was dropped is created again by the file's statements, with its indexes and
- * triggers. That is refused if a table or column that its foreign keys name has been renamed.
+ * triggers. That is refused if a name in one of its foreign keys no longer means the same table or
+ * column, unless the referenced table is missing too.
  *
  * Threads: one.
  */
@@ -49,6 +50,8 @@ struct copy_rows_reference {
 	struct texts from, to; /* columns; `to` are those of the referenced table */
 	char *parent;
 	bool cyclic; /* both tables are in one reference cycle, or are the same */
+	/* The key is recreated, and a referenced column that is matched by name has moved. */
+	bool is_uncertain;
 };
 
 struct copy_rows_table {
@@ -144,11 +147,12 @@ int copy_rows_find_table(const struct copy_rows *m, const struct texts *file,
 			 struct copy_rows_table *t, struct err *e);
 const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_rows_table *t,
 				  const struct texts *live, const char *name);
-/* Private: for a foreign key of a dropped table. `live` lists the columns of the namespace's table
- * r->parent. ERR_REFUSED: the referenced table or one of its referenced columns was renamed. */
+/* Private: for a foreign key of a dropped table. The columns are those of the tables that each
+ * side calls r->parent. Sets r->is_uncertain. ERR_REFUSED: a name has lost its meaning. */
 int copy_rows_check_parent(const struct copy_rows *m, const struct texts *file,
-			   const struct copy_rows_table *t, const struct copy_rows_reference *r,
-			   const struct texts *live, struct err *e);
+			   const struct copy_rows_table *t, struct copy_rows_reference *r,
+			   const struct texts *file_columns, const struct texts *live_columns,
+			   struct err *e);
 /* Private: plans t->conversion. Returns 1, or 0 if the table's history is not known. */
 int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struct err *e);
 

@@ -106,34 +106,51 @@ const char *copy_rows_find_column(const struct copy_rows *m, const struct copy_r
 	return name_with(m->live_ids, t->id, live, id_of(m->file_ids, t->id, name));
 }
 
-static int refuse_renamed(const struct copy_rows_table *t, const char *old, const char *now,
-			  struct err *e)
+/* `now` is the current name of the referenced table or column, or NULL if that was dropped. */
+static int check_name(const struct copy_rows_table *t, const char *old, const char *now,
+		      struct err *e)
 {
-	return err_set(e, ERR_REFUSED,
-		       "table %s cannot be recreated, because its foreign key names %s, which is "
-		       "now called %s; "
-		       "rename that back for the restore, or restore the file into a new namespace "
-		       "with -d",
-		       t->name, old, now);
+	if (!now)
+		return err_set(e, ERR_REFUSED,
+			       "table %s cannot be recreated, because its foreign key names %s, "
+			       "which no longer exists as the file has it; restore the file into a "
+			       "new namespace with -d",
+			       t->name, old);
+	if (strcasecmp(now, old) != 0)
+		return err_set(e, ERR_REFUSED,
+			       "table %s cannot be recreated, because its foreign key names %s, "
+			       "which is now called %s; rename that back for the restore, or "
+			       "restore the file into a new namespace with -d",
+			       t->name, old, now);
+	return 0;
 }
 
 int copy_rows_check_parent(const struct copy_rows *m, const struct texts *file,
-			   const struct copy_rows_table *t, const struct copy_rows_reference *r,
-			   const struct texts *live, struct err *e)
+			   const struct copy_rows_table *t, struct copy_rows_reference *r,
+			   const struct texts *file_columns, const struct texts *live_columns,
+			   struct err *e)
 {
-	const struct copy_rows_table parent = {.id = id_of(m->file_ids, 0, r->parent)};
-	const char *now = name_with(m->live_ids, 0, &m->live_tables, parent.id);
+	struct copy_rows_table parent = {0};
+	const char *now = live_columns->n ? r->parent : NULL;
 
-	if (!m->has_ids || !now || has_namesake(m, file, r->parent))
-		return 0;
-	if (strcasecmp(now, r->parent) != 0)
-		return refuse_renamed(t, r->parent, now, e);
-	for (size_t i = 0; i < r->to.n; i++) {
-		now = copy_rows_find_column(m, &parent, live, r->to.at[i]);
-		if (now && strcasecmp(now, r->to.at[i]) != 0)
-			return refuse_renamed(t, r->to.at[i], now, e);
+	if (m->has_ids && !has_namesake(m, file, r->parent)) {
+		parent.id = id_of(m->file_ids, 0, r->parent);
+		now = name_with(m->live_ids, 0, &m->live_tables, parent.id);
 	}
-	return 0;
+	/* The parent was dropped too, and its name is free. */
+	if (!now && !live_columns->n)
+		return 0;
+	int rc = check_name(t, r->parent, now, e);
+	for (size_t i = 0; i < r->to.n && !rc; i++) {
+		const char *column = r->to.at[i];
+		size_t position = texts_find(file_columns, column);
+		if (position == file_columns->n)
+			continue; /* the key was already broken in the file */
+		rc = check_name(t, column, copy_rows_find_column(m, &parent, live_columns, column),
+				e);
+		r->is_uncertain |= !parent.id && position != texts_find(live_columns, column);
+	}
+	return rc;
 }
 
 /* Appends the change that led to a version. Returns 1, or 0 if the namespace does not know it. */

@@ -141,8 +141,7 @@ static int set_keys(struct copy_rows *m, struct copy_rows_table *t, const struct
 	"SELECT i.name FROM pragma_index_info((SELECT l.name FROM pragma_index_list(?1) l WHERE "  \
 	"l.\"unique\" AND NOT l.partial AND NOT EXISTS(SELECT 1 FROM pragma_index_info(l.name) c " \
 	"LEFT JOIN pragma_table_info(?1) t ON t.name = c.name WHERE t.\"notnull\" IS NOT 1) "      \
-	"ORDER "                                                                                   \
-	"BY l.seq LIMIT 1)) i"
+	"ORDER BY l.seq LIMIT 1)) i"
 
 static int take_text(void *ctx, const struct value *v, struct err *e)
 {
@@ -308,17 +307,20 @@ static int take_kind(void *ctx, const struct value *v, struct err *e)
 	return 0;
 }
 
-static int check_parents(struct copy_rows *m, const struct texts *file,
-			 const struct copy_rows_table *t, struct err *e)
+static int check_parents(struct copy_rows *m, const struct texts *file, struct copy_rows_table *t,
+			 struct err *e)
 {
 	int rc = 0;
 
 	for (size_t i = 0; i < t->references_n && !rc; i++) {
 		struct value name = value_text(slice_str(t->references[i].parent));
-		struct texts live = {0};
-		rc = each_live(m, COLUMNS, &name, take_text, &live, e);
+		struct texts old = {0}, live = {0};
+		rc = each_local(m, COLUMNS, &name, take_text, &old, e);
 		if (!rc)
-			rc = copy_rows_check_parent(m, file, t, &t->references[i], &live, e);
+			rc = each_live(m, COLUMNS, &name, take_text, &live, e);
+		if (!rc)
+			rc = copy_rows_check_parent(m, file, t, &t->references[i], &old, &live, e);
+		texts_done(&old);
 		texts_done(&live);
 	}
 	return rc;

@@ -99,9 +99,8 @@ static void warn_of_gaps(struct into *i)
 		if ((t->retype || t->has_unknown_changes) && (t->missing || t->different))
 			fprintf(stderr,
 				"drover restore: warning: the history of %s since the file was "
-				"made "
-				"is not known, so values go directly to the current types, and may "
-				"differ from what a series of ALTER TABLE gave\n",
+				"made is not known, so values go directly to the current types, "
+				"and may differ from what a series of ALTER TABLE gave\n",
 				t->name);
 		if (ambiguous < 0)
 			fprintf(stderr,
@@ -134,6 +133,13 @@ static void tell_names(const struct copy_rows_table *t)
 			"drover restore: the columns of %s have changed, and are matched by name, "
 			"because the file does not show which were renamed\n",
 			t->name);
+	for (size_t r = 0; r < t->references_n; r++)
+		if (t->references[r].is_uncertain)
+			fprintf(stderr,
+				"drover restore: warning: the columns of %s have changed, and the "
+				"file does not show which were renamed; check that the foreign key "
+				"of %s refers to the right ones\n",
+				t->references[r].parent, t->name);
 }
 
 static void tell_notes(const struct into *i)
@@ -274,11 +280,10 @@ static void tell_left(const struct into *i)
 		const struct copy_rows_table *t = &i->m.tables[k];
 		if (i->m.o.overwrite && t->different)
 			fprintf(stderr,
-				"drover restore: %" PRIu64
-				" row%s of %s still differ%s: the file's values violate a key or "
-				"another constraint now, or %s changed them again; -d restores the "
-				"file in "
-				"another namespace for comparison\n",
+				"drover restore: %" PRIu64 " row%s of %s still differ%s: the "
+				"file's values violate a key or another constraint now, or %s "
+				"changed them again; -d restores the file in another namespace "
+				"for comparison\n",
 				t->different, text_plural(t->different), t->name,
 				t->different == 1 ? "s" : "",
 				i->m.o.run_triggers ? "triggers or other clients"

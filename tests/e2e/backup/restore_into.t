@@ -174,6 +174,26 @@ run_is 8 'nor if its foreign key would refer to another column' from_keys owned
 my 'ALTER TABLE owner RENAME COLUMN id TO n, RENAME COLUMN n TO id'
 run_is 0 'until the old names are back' from_keys owned
 rows_are 'DELETE FROM owner WHERE id = 1; SELECT * FROM owned' 2:2 'and then the right row cascades'
+my 'DROP TABLE owned; ALTER TABLE owner DROP PRIMARY KEY, DROP id; ALTER TABLE owner RENAME COLUMN n TO id'
+run_is 8 'nor is it recreated if another column has taken the name of a dropped one' from_keys owned
+like "$err" 'names id, which no longer exists' 'which is explained'
+my 'DROP TABLE owner; RENAME TABLE shifted TO owner'
+run_is 8 'or another table of the file' from_keys owned
+like "$err" 'names owner, which no longer exists' 'which is explained'
+my 'CREATE TABLE other.owner(n INT PRIMARY KEY)'
+run_is 8 'in another namespace, the referenced column must exist' d restore "$WORK/keys.db" --into other -t owned
+my 'ALTER TABLE other.owner ADD id INT UNIQUE; INSERT INTO other.owner VALUES(1, 2), (2, 1)'
+run_is 0 'and is found by its name' d restore "$WORK/keys.db" --into other -t owned
+like "$err" 'warning: the columns of owner have changed, .* foreign key of owned' 'with a warning if it has moved'
+
+my "CREATE TABLE totals(id INT PRIMARY KEY, total INT); CREATE TABLE items(id INT PRIMARY KEY, n INT);
+	CREATE TRIGGER counted AFTER INSERT ON items FOR EACH ROW UPDATE totals SET total = total + NEW.n;
+	INSERT INTO totals VALUES(1, 0); INSERT INTO items VALUES(1, 5)"
+must backup "$WORK/totals.db"
+my 'DELETE FROM items; UPDATE totals SET total = 0'
+run_is 1 'a trigger that changes an overwritten row again is a failure' \
+	d restore "$WORK/totals.db" --into main -t totals -t items --overwrite --run-triggers --yes
+like "$err" '1 row of totals still differs: .* triggers' 'with its cause'
 
 must backup enable "$WORK/repository"
 my 'UPDATE computed SET v = 15; DELETE FROM computed'
