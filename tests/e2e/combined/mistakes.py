@@ -1,17 +1,18 @@
 """A mistake in a shared table, for an undo or a restore to repair."""
 import json
 import re
+import time
 
 from draft import Draft, Statement
-from errors import RENAMED, Failed, Kind, expect
+from errors import RENAMED, Failed, Kind, Wrong, expect
 from schema import COLUMNS, DATA, to_row
 
-# A schema change while the command runs. For a restore, it drops a trigger or column that a job had added,
-# or converts the rows before they are compared again.
+# A schema change while the command runs. For a restore, it drops a trigger or column that a job had added.
 ALTERED = Kind("altered during a repair", ("exit 8", "was altered at .* while the undo was running"),
                ("exit 8", r"table \w+ was dropped or renamed since"),
-               ("exit 1", r"rows? of \w+ still differ"),
                ("exit 1", r"(no such trigger:|no such column:|no column named) (\w+\.)?x\d+ "))
+# Only right if reshape.py has converted the rows between a restore's write and its last comparison.
+STILL_DIFFERENT = Kind("rows converted during a restore", ("exit 1", r"rows? of \w+ still differ"))
 
 
 def insert_rows(job, table, cancel_out):
@@ -55,10 +56,14 @@ def run(job, *command):
 def repair(job, table, rows, *command):
     """Runs the command, which must bring back the rows, and then deletes them."""
     def missing():
+        began, column = time.monotonic(), job.world.names.of(job.database, table).data
         try:
             run(job, *command)
         except Failed as error:
-            if not (ALTERED.matches(error) or RENAMED.matches(error)):
+            if STILL_DIFFERENT.matches(error):
+                if not job.world.names.was_gone(job.database, column, began):
+                    raise Wrong(f"{table} was not retyped meanwhile, but {error}") from None
+            elif not (ALTERED.matches(error) or RENAMED.matches(error)):
                 raise
             job.tolerate(error)
             return [f"{command[0]} between two schema changes"]

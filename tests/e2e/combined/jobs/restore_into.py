@@ -32,7 +32,8 @@ def keep_only(path, table, rows):
     return name
 
 
-@operation((*errors.TRANSACTION, errors.STOPPING, mistakes.ALTERED, NEW_RULE), protocol=[TEXT], table=TABLES)
+@operation((*errors.TRANSACTION, errors.STOPPING, mistakes.ALTERED, mistakes.STILL_DIFFERENT, NEW_RULE),
+           protocol=[TEXT], table=TABLES)
 def shared_table(job, table):
     """Without --run-triggers, it drops and creates them in SQLite's dialect, which would stop the export."""
     runs_triggers = job.database == EXPORTED or job.rng.random() < 0.5
