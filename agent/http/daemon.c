@@ -1,6 +1,5 @@
 #include "agent/http/daemon.h"
 
-#include "agent/http/direct.h"
 #include "agent/request/base/service.h"
 #include "common/config/conf.h"
 #include "common/log.h"
@@ -9,8 +8,6 @@
 #include "common/tls/cert_key.h"
 #include "common/tls/former.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,8 +32,8 @@ struct http_daemon {
 	struct http_daemon *older;
 	struct http_server *server;
 	struct MHD_Daemon *mhd;
-	int listener; /* with TLS, its own duplicate of the server's; else -1 */
-	char *pem[2]; /* certificate and key, needed while MHD runs; NULL: plain HTTP */
+	atomic_uint connections; /* includes those that MHD's threads have yet to take up */
+	char *pem[2];		 /* certificate and key, needed while MHD runs; NULL: plain HTTP */
 };
 
 /* Collects MHD's messages on this thread during start, which explain a failure. */
@@ -120,15 +117,19 @@ static void stamp(const struct http_server *s, struct timespec *ret_stamps)
 	}
 }
 
-/* Closes `duplicate` only if it still refers to the listener. MHD closes it after some failures to
- * start, and another thread may have reused the number by now. */
-static void close_if_left(int duplicate, int listener)
+static void notify(void *ctx, struct MHD_Connection *connection, void **socket,
+		   enum MHD_ConnectionNotificationCode what)
 {
-	struct stat a, b;
+	struct http_daemon *d = ctx;
 
-	if (fstat(duplicate, &a) == 0 && fstat(listener, &b) == 0 && a.st_dev == b.st_dev &&
-	    a.st_ino == b.st_ino)
-		close(duplicate);
+	if (what == MHD_CONNECTION_NOTIFY_STARTED) {
+		const union MHD_ConnectionInfo *info =
+			MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+		*socket = http_conn_take_handed(d->server, info->connect_fd);
+	} else if (*socket) {
+		http_conn_close(*socket);
+		atomic_fetch_sub(&d->connections, 1);
+	}
 }
 
 /* Wraps http_handle() to give libmicrohttpd's own threads a signal stack. */
@@ -145,39 +146,30 @@ static int start(struct http_daemon *d, struct err *e)
 	struct http_server *s = d->server;
 	const struct agent_conf *conf = s->conf;
 	bool tls = d->pem[0] && d->pem[1];
-
-	d->listener = tls ? fcntl(s->listener, F_DUPFD_CLOEXEC, 0) : -1;
-	if (tls && d->listener < 0)
-		return err_sys(e, ERR_IO, errno, "cannot serve HTTPS on %s", conf->http);
-
-	struct MHD_OptionItem options[] = {{MHD_OPTION_LISTEN_SOCKET, d->listener, NULL},
-					   {MHD_OPTION_HTTPS_MEM_CERT, 0, d->pem[0]},
+	struct MHD_OptionItem options[] = {{MHD_OPTION_HTTPS_MEM_CERT, 0, d->pem[0]},
 					   {MHD_OPTION_HTTPS_MEM_KEY, 0, d->pem[1]},
 					   {MHD_OPTION_END, 0, NULL}};
 	char said[REASONS_BYTES] = "";
-	/* A daemon that listens must not use epoll. There MHD_quiesce_daemon() races with the
-	 * workers to remove the listener from their epoll sets, and the loser aborts the process.
-	 */
 	unsigned flags = MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG | MHD_USE_TURBO |
-			 (tls ? MHD_USE_TLS | MHD_USE_POLL_INTERNAL_THREAD
-			      : MHD_USE_NO_LISTEN_SOCKET | MHD_USE_EPOLL_INTERNAL_THREAD);
-	/* Without TLS, direct.c enforces the connection limit. */
-	unsigned most = conf->http_connections + (tls ? 0 : SPARE);
+			 MHD_USE_NO_LISTEN_SOCKET | MHD_USE_EPOLL_INTERNAL_THREAD |
+			 (tls ? MHD_USE_TLS : 0);
+	/* direct.c enforces the connection limit. MHD's own must never be reached, because it then
+	 * closes a connection without telling us. It divides that limit among its threads. */
+	unsigned most = THREADS * (conf->http_connections + SPARE);
 
 	if (!tls)
 		options[0].option = MHD_OPTION_END;
 	reasons = said;
 	d->mhd = MHD_start_daemon(
 		flags, 0, NULL, NULL, handle, s, MHD_OPTION_EXTERNAL_LOGGER, log_mhd, NULL,
-		MHD_OPTION_THREAD_POOL_SIZE, THREADS, MHD_OPTION_CONNECTION_LIMIT,
-		most < THREADS ? THREADS : most, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-		(size_t)HEADERS_BYTES, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_S,
-		MHD_OPTION_NOTIFY_COMPLETED, http_completed, s, MHD_OPTION_NOTIFY_CONNECTION,
-		http_notify, d, MHD_OPTION_ARRAY, options, MHD_OPTION_END);
+		MHD_OPTION_THREAD_POOL_SIZE, THREADS, MHD_OPTION_CONNECTION_LIMIT, most,
+		MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEADERS_BYTES,
+		MHD_OPTION_CONNECTION_TIMEOUT, IDLE_S, MHD_OPTION_NOTIFY_COMPLETED, http_completed,
+		s, MHD_OPTION_NOTIFY_CONNECTION, notify, d, MHD_OPTION_ARRAY, options,
+		MHD_OPTION_END);
 	reasons = NULL;
 	if (d->mhd)
 		return 0;
-	close_if_left(d->listener, s->listener);
 	if (uses_node_certificate(conf))
 		return err_set(e, ERR_INVALID, "cannot serve HTTPS on %s with %s: %s", conf->http,
 			       conf->tls.cert, said);
@@ -187,7 +179,6 @@ static int start(struct http_daemon *d, struct err *e)
 		   : err_set(e, ERR_IO, "cannot serve HTTP on %s: %s", conf->http, said);
 }
 
-/* Checked before the daemon starts to listen. */
 static int may_serve(const struct http_server *s, bool tls, struct err *e)
 {
 	const struct agent_conf *conf = s->conf;
@@ -201,7 +192,7 @@ static int may_serve(const struct http_server *s, bool tls, struct err *e)
 		       conf->http, conf->dir);
 }
 
-/* Starts a daemon that listens and puts it at the head of the list. */
+/* Starts a daemon and puts it at the head of the list. */
 static int add(struct http_server *s, struct err *e)
 {
 	struct http_daemon *d = calloc(1, sizeof *d);
@@ -221,14 +212,11 @@ static int add(struct http_server *s, struct err *e)
 		return rc;
 	}
 	d->older = s->daemon;
+	pthread_mutex_lock(&s->daemon_lock);
 	s->daemon = d;
+	pthread_mutex_unlock(&s->daemon_lock);
 	atomic_store(&s->service->https_until_s, tls ? cert_until_s(d->pem[0]) : 0);
 	return 0;
-}
-
-struct http_server *http_daemon_server(const struct http_daemon *d)
-{
-	return d->server;
 }
 
 int http_daemon_start(struct http_server *s, struct err *e)
@@ -236,32 +224,22 @@ int http_daemon_start(struct http_server *s, struct err *e)
 	const struct agent_conf *conf = s->conf;
 
 	stamp(s, s->stamps);
-	s->listener = -1;
-	int rc = listen_tcp("http", conf->http, &s->listener, e);
-	if (rc == 0)
-		rc = add(s, e);
-	if (rc)
-		return rc;
+	if (add(s, e))
+		return e->code;
 	s->tls = s->daemon->pem[0] && s->daemon->pem[1];
-	if (!s->tls)
-		rc = http_direct_start(s, e);
 	if (!s->tls && (s->daemon->pem[0] || s->daemon->pem[1]))
 		log_warn("http",
 			 "HTTP is not encrypted: it needs http.crt and http.key in %s, but only %s "
 			 "is readable",
 			 conf->dir, names[s->daemon->pem[0] == NULL]);
-	return rc;
+	return 0;
 }
 
 int http_daemon_check(struct http_server *s, struct err *e)
 {
 	static struct service unused;
-	int pair[2];
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
-		return err_sys(e, ERR_IO, errno, "cannot create a socket");
 	s->service = &unused;
-	s->listener = pair[0];
 	return add(s, e);
 }
 
@@ -274,7 +252,6 @@ static void renew(struct http_server *s)
 	if (!s->tls || memcmp(stamps, s->stamps, sizeof stamps) == 0)
 		return;
 	if (add(s, &e) == 0) {
-		MHD_quiesce_daemon(s->daemon->older->mhd);
 		memcpy(s->stamps, stamps, sizeof stamps);
 		s->failures = 0;
 		log_info("http", "reloaded the HTTPS key and certificate");
@@ -283,27 +260,20 @@ static void renew(struct http_server *s)
 	}
 }
 
-/* The daemon has been quiesced, so MHD leaves the listener open. It is closed last, because MHD's
- * threads may use it until they end. */
-static void stop(struct http_daemon *d)
+bool http_daemon_add(struct http_conn *c)
 {
-	MHD_stop_daemon(d->mhd);
-	if (d->listener >= 0)
-		close(d->listener);
-}
-
-static uint64_t connections_of(struct http_daemon *d)
-{
-	return MHD_get_daemon_info(d->mhd, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections;
-}
-
-bool http_daemon_add(struct http_server *s, int fd)
-{
+	struct http_server *s = c->server;
 	struct sockaddr_storage address = {0};
 	socklen_t n = sizeof address;
 
-	getpeername(fd, (struct sockaddr *)&address, &n);
-	return MHD_add_connection(s->daemon->mhd, fd, (struct sockaddr *)&address, n) == MHD_YES;
+	getpeername(c->fd, (struct sockaddr *)&address, &n);
+	pthread_mutex_lock(&s->daemon_lock);
+	struct http_daemon *d = s->daemon;
+	c->daemon = d;
+	bool added = MHD_add_connection(d->mhd, c->fd, (struct sockaddr *)&address, n) == MHD_YES;
+	atomic_fetch_add(&d->connections, added);
+	pthread_mutex_unlock(&s->daemon_lock);
+	return added;
 }
 
 void http_daemon_look(struct http_server *s)
@@ -312,9 +282,9 @@ void http_daemon_look(struct http_server *s)
 
 	renew(s);
 	for (struct http_daemon **at = &s->daemon->older, *d; (d = *at);) {
-		if (connections_of(d) == 0) {
+		if (atomic_load(&d->connections) == 0) {
 			*at = d->older;
-			stop(d);
+			MHD_stop_daemon(d->mhd);
 			free_daemon(d);
 			continue;
 		}
@@ -324,18 +294,8 @@ void http_daemon_look(struct http_server *s)
 	}
 }
 
-void http_daemon_quiesce(struct http_server *s)
-{
-	/* Older daemons were quiesced when they were replaced. */
-	if (s->direct)
-		http_direct_quiesce(s->direct);
-	else
-		MHD_quiesce_daemon(s->daemon->mhd);
-}
-
 void http_daemon_stop(struct http_server *s)
 {
 	for (struct http_daemon *d = s->daemon; d; d = d->older)
-		stop(d);
-	close(s->listener);
+		MHD_stop_daemon(d->mhd);
 }

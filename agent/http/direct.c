@@ -51,6 +51,7 @@ struct direct_thread {
 
 struct http_direct {
 	struct http_server *server;
+	int listener;
 	atomic_bool accepts, stops;
 	bool full;	 /* the first thread does not watch the listener for now */
 	unsigned next_n; /* which thread gets the next connection */
@@ -299,14 +300,19 @@ static void take_resumed(struct direct_thread *t)
 static void open_conn(struct http_direct *all, int fd)
 {
 	struct direct_thread *t = &all->threads[all->next_n++ % THREADS];
-	struct direct *d = calloc(1, sizeof *d);
-	struct epoll_event ev = {.events = EVENTS, .data.ptr = d};
+	struct http_conn *c = http_conn_open(all->server, fd);
 
-	if (!d || !(d->conn = http_conn_open(all->server, NULL, fd))) {
-		free(d);
+	if (!c) {
 		close(fd);
 		return;
 	}
+	struct direct *d = all->server->tls ? NULL : calloc(1, sizeof *d);
+	if (!d) {
+		http_conn_hand_over(c);
+		return;
+	}
+	struct epoll_event ev = {.events = EVENTS, .data.ptr = d};
+	d->conn = c;
 	d->thread = t;
 	d->conn->direct = d;
 	buf_init(&d->text, HTTP_HEAD_BYTES_MAX);
@@ -320,8 +326,7 @@ static void watch_listener(struct http_direct *all, bool watch)
 	struct epoll_event ev = {.events = EPOLLIN, .data.ptr = all};
 
 	all->full = !watch;
-	epoll_ctl(all->threads[0].poll, watch ? EPOLL_CTL_ADD : EPOLL_CTL_DEL,
-		  all->server->listener, &ev);
+	epoll_ctl(all->threads[0].poll, watch ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, all->listener, &ev);
 }
 
 /* Beyond the limit, connections wait in the listener's queue. */
@@ -332,7 +337,7 @@ static void accept_some(struct http_direct *all)
 	for (int i = 0; i < ACCEPTS_MAX && atomic_load(&all->accepts); i++) {
 		int fd = -1;
 		if (atomic_load(&s->connections_n) < s->conf->http_connections)
-			fd = accept4(s->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+			fd = accept4(all->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 		else
 			errno = EMFILE;
 		if (fd >= 0)
@@ -384,7 +389,7 @@ static int start_thread(struct http_direct *all, struct direct_thread *t, struct
 	return 0;
 }
 
-int http_direct_start(struct http_server *s, struct err *e)
+int http_direct_start(struct http_server *s, int listener, struct err *e)
 {
 	struct http_direct *all = calloc(1, sizeof *all);
 	int rc = 0;
@@ -393,6 +398,7 @@ int http_direct_start(struct http_server *s, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory to serve HTTP");
 	s->direct = all;
 	all->server = s;
+	all->listener = listener;
 	atomic_store(&all->accepts, true);
 	for (int i = 0; i < THREADS && rc == 0; i++)
 		rc = start_thread(all, &all->threads[i], e);
@@ -424,4 +430,5 @@ void http_direct_stop(struct http_direct *all)
 	 * has already ended may still be in direct_resume(). */
 	for (int i = 0; i < THREADS; i++)
 		close(all->threads[i].poll);
+	close(all->listener);
 }

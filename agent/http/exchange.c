@@ -371,8 +371,7 @@ static void take_from_list(struct http_conn *c)
 		c->next->previous = c->previous;
 }
 
-/* The connection that was handed over with this descriptor; NULL: none was. */
-static struct http_conn *take_handed(struct http_server *s, int fd)
+struct http_conn *http_conn_take_handed(struct http_server *s, int fd)
 {
 	struct http_conn **at = &s->handed, *c;
 
@@ -387,7 +386,7 @@ static struct http_conn *take_handed(struct http_server *s, int fd)
 	return c;
 }
 
-struct http_conn *http_conn_open(struct http_server *s, const struct http_daemon *d, int fd)
+struct http_conn *http_conn_open(struct http_server *s, int fd)
 {
 	struct http_conn *c = calloc(1, sizeof *c);
 	struct sockaddr_storage address = {0};
@@ -397,7 +396,6 @@ struct http_conn *http_conn_open(struct http_server *s, const struct http_daemon
 	if (!c)
 		return NULL;
 	c->server = s;
-	c->daemon = d;
 	c->fd = fd;
 	setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
 	if (getpeername(c->fd, (struct sockaddr *)&address, &n) == 0) {
@@ -442,7 +440,7 @@ void http_conn_hand_over(struct http_conn *c)
 	c->next = s->handed;
 	s->handed = c;
 	pthread_mutex_unlock(&s->lock);
-	if (!http_daemon_add(s, fd) && (c = take_handed(s, fd)))
+	if (!http_daemon_add(c) && (c = http_conn_take_handed(s, fd)))
 		http_conn_close(c);
 }
 
@@ -454,21 +452,6 @@ struct http_conn *http_conn_direct(struct http_server *s)
 		c = c->next;
 	pthread_mutex_unlock(&s->lock);
 	return c;
-}
-
-void http_notify(void *daemon, struct MHD_Connection *connection, void **socket,
-		 enum MHD_ConnectionNotificationCode what)
-{
-	struct http_server *s = http_daemon_server(daemon);
-
-	if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-		const union MHD_ConnectionInfo *fd =
-			MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
-		if (fd && !(*socket = take_handed(s, fd->connect_fd)))
-			*socket = http_conn_open(s, daemon, fd->connect_fd);
-	} else if (*socket) {
-		http_conn_close(*socket);
-	}
 }
 
 void http_drop_slow(struct http_server *s)

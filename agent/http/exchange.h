@@ -12,7 +12,6 @@
 #include "agent/http/server.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/sessions.h"
-#include "common/listen.h"
 
 #include <microhttpd.h>
 #include <pthread.h>
@@ -102,13 +101,13 @@ struct http_lingering {
 struct http_server {
 	struct service *service;
 	const struct agent_conf *conf;
+	struct http_direct *direct; /* accepts all connections */
 	/* Used by daemon.c. */
-	int listener;
 	bool tls;
-	struct http_daemon *daemon; /* the newest, which accepts connections */
-	struct http_direct *direct; /* accepts the connections of plain HTTP; NULL with TLS */
-	struct timespec stamps[2];  /* modification times of certificate and key */
-	unsigned failures;	    /* failed attempts to load newer ones */
+	pthread_mutex_t daemon_lock; /* held to replace `daemon`, and to give it a connection */
+	struct http_daemon *daemon;  /* the newest */
+	struct timespec stamps[2];   /* modification times of certificate and key */
+	unsigned failures;	     /* failed attempts to load newer ones */
 	atomic_bool stopping;
 	atomic_uint_fast64_t held, under_way, connections_n;
 	pthread_mutex_t lock; /* guards the lists */
@@ -149,11 +148,13 @@ bool exchange_run(struct exchange *x);
 void exchange_answers(struct exchange *x, enum http_phase phase); /* call just before sending */
 void exchange_free(struct exchange *x);
 /* The life of a connection. The caller closes the descriptor after http_conn_close. */
-struct http_conn *http_conn_open(struct http_server *s, const struct http_daemon *d, int fd);
+struct http_conn *http_conn_open(struct http_server *s, int fd);
 void http_conn_enter(struct http_conn *c, enum http_phase phase); /* restarts its time limit */
 void http_conn_close(struct http_conn *c);
 /* Gives the connection, and what waits in its socket, to libmicrohttpd. */
 void http_conn_hand_over(struct http_conn *c);
+/* Returns the connection that was handed over with this descriptor; NULL: none was. */
+struct http_conn *http_conn_take_handed(struct http_server *s, int fd);
 struct http_conn *http_conn_direct(struct http_server *s); /* any of direct.c's; NULL: none left */
 /* libmicrohttpd's callbacks. */
 enum MHD_Result http_handle(void *server, struct MHD_Connection *connection, const char *path,
@@ -161,8 +162,6 @@ enum MHD_Result http_handle(void *server, struct MHD_Connection *connection, con
 			    size_t *data_n, void **exchange);
 void http_completed(void *server, struct MHD_Connection *connection, void **exchange,
 		    enum MHD_RequestTerminationCode why);
-void http_notify(void *daemon, struct MHD_Connection *connection, void **socket,
-		 enum MHD_ConnectionNotificationCode what);
 /* Ends the connections of clients that are too slow. MHD's own timeout restarts with every byte. */
 void http_drop_slow(struct http_server *s);
 /* Ends all connections of this daemon. */

@@ -8,6 +8,7 @@
 #include "agent/http/pages.h"
 #include "agent/request/base/service.h"
 #include "common/clock.h"
+#include "common/listen.h"
 #include "common/thread.h"
 
 #include <errno.h>
@@ -45,9 +46,14 @@ int http_server_new(struct http_server **ret_server, struct service *service,
 	s->service = service;
 	s->conf = conf;
 	pthread_mutex_init(&s->lock, NULL);
-	int rc = http_checker_start(s, e);
+	pthread_mutex_init(&s->daemon_lock, NULL);
+	int listener = -1, rc = http_checker_start(s, e);
+	if (rc == 0)
+		rc = listen_tcp("http", conf->http, &listener, e);
 	if (rc == 0)
 		rc = http_daemon_start(s, e);
+	if (rc == 0)
+		rc = http_direct_start(s, listener, e);
 	if (rc == 0 && (errno = thread_start(&s->keeper, "http-keeper", keep, s)))
 		rc = err_sys(e, ERR_IO, errno, "cannot start a thread");
 	if (rc)
@@ -59,7 +65,7 @@ int http_server_new(struct http_server **ret_server, struct service *service,
 
 int http_server_check(const struct agent_conf *conf, struct err *e)
 {
-	static struct http_server s;
+	static struct http_server s = {.daemon_lock = PTHREAD_MUTEX_INITIALIZER};
 
 	s.conf = conf;
 	return http_daemon_check(&s, e);
@@ -74,13 +80,12 @@ void http_server_stop(struct http_server *s)
 	atomic_store(&s->stopping, true);
 	/* The keeper may be about to replace the daemon. */
 	pthread_join(s->keeper, NULL);
-	http_daemon_quiesce(s);
+	http_direct_quiesce(s->direct);
 	/* Another thread will still resume each suspended connection. */
 	while (atomic_load(&s->under_way) > 0 && clock_mono_ms() < until)
 		usleep(1000);
 	if (atomic_load(&s->under_way) != 0)
 		return;
-	if (s->direct)
-		http_direct_stop(s->direct);
+	http_direct_stop(s->direct);
 	http_daemon_stop(s);
 }

@@ -184,5 +184,11 @@ holds 'the feed gets new changes' until_true 60 grep -q after_renewal "$WORK/sec
 many='WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE i < 200000) SELECT i FROM s'
 like "$(ask "$secure" "$many" --cacert "$WORK/second.crt" -u ben:two -H 'Accept: application/x-ndjson' | tail -n 1)" \
 	'"success","row_count":200000,' 'a large result is streamed'
+http_threads() { cat /proc/"$(pid_of 2)"/task/*/comm | grep -c '^MHD-'; }
+has_http_threads() { [ "$(http_threads)" = "$1" ]; }
+holds 'the server with the old certificate stays for the feed' has_http_threads 4
+kill "$feed"
+must_write 'CREATE TABLE after_feed(n)'
+holds 'and ends with its last connection' until_true 60 has_http_threads 2
 run_is 0 'it stops in order' d stop 2 --yes
 finish
