@@ -381,7 +381,8 @@ class Merge:
         moved = [(a, b) for a, b in zip(done, told) if a.key != b.key]
         moves = [Change(*a.row, a.after, None) for a, _ in moved] + [b for _, b in moved]
         changed = any(self.concurrent(a.row, column) for a, _ in moved for column in a.columns)
-        if len(done) != len(told) or changed or namespace.violates(moves):
+        deleted = any(self.concurrent(a.row, EXISTENCE) > transaction.number for a, _ in moved)
+        if len(done) != len(told) or changed or deleted or namespace.violates(moves):
             return self.lose(transaction, {"executed"})
         self.commit(transaction.number, moves)
         for _, change in moved:  # a copy of the replica finds the whole row written by another
