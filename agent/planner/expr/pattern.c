@@ -162,7 +162,8 @@ bool pattern_regexp_with_match_type(struct emit *m, const struct ast *x, struct 
 		ret->type.length = PLAN_LENGTH_MAX;
 	if (!instr && typed_is_text(s.text)) {
 		collate_copy(ret, s.text);
-		ret->coercion = s.text.coercion;
+		if (emit_may_correct(m))
+			ret->coercion = s.text.coercion;
 	}
 	return true;
 }

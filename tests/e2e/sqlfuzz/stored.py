@@ -10,7 +10,8 @@ from oracles import Server
 from tree import expression, render
 
 CHANGED = ["REGEXP_REPLACE(CONCAT(s, '+'), '[[:punct:]]', '')", "TIME(dt) > '0:00'",
-           "NOT j -> '$.b'", "CASE j -> '$.a' WHEN 'null' THEN 1 ELSE 0 END"]
+           "NOT j -> '$.b'", "CASE j -> '$.a' WHEN 'null' THEN 1 ELSE 0 END",
+           "CAST(j AS CHAR) >= REGEXP_REPLACE(note, 'b$', '', 1, 0, 'i')"]
 NAMES = ', '.join(['id', 'part', *COLUMNS])
 
 
