@@ -227,6 +227,12 @@ bool executed_is_cancelled(struct slice answer)
 static bool result_holds(const struct settling *x, struct sql_result *reported,
 			 struct sql_result *real)
 {
+	const struct value reported_id = value_int(reported->effects.given_id),
+			   real_id = value_int(real->effects.given_id);
+
+	/* The argument of LAST_INSERT_ID(), by which applications count. */
+	if (reported_id.i != real_id.i && !replaces(x, &reported_id, &real_id))
+		return false;
 	if (reported->kind != real->kind || reported->kind == SQL_DONE)
 		return reported->kind == real->kind && reported->changes == real->changes;
 	if (reported->rows_n != real->rows_n || reported->columns_n != real->columns_n)

@@ -3,7 +3,7 @@ import json
 import subprocess
 import sys
 
-from cluster import Cluster, check, eventually
+from cluster import Cluster, attempt, check, eventually
 
 cluster = Cluster(*sys.argv[1:4])
 
@@ -69,3 +69,16 @@ check("a large write is concurrent in its columns only",
       (rows("SELECT n, note IS NULL FROM large WHERE id < 3 ORDER BY id"), reasons("large")),
       ([(10, 1), (1, 0)], ["changed"]))
 check("a script goes on after grep has seen enough", rows("SELECT COUNT(*) FROM script"), [(20,)])
+
+NEXT = "UPDATE counter SET n = LAST_INSERT_ID(n + 1)"
+office("CREATE TABLE counter(id INT PRIMARY KEY, n INT)")
+office("INSERT INTO counter VALUES(1, 10)")
+eventually(lambda: attempt(till, "SELECT n FROM counter"), [(10,)])
+cluster.run("fault", "add", "n1>n2", "cut", "--for", "10m", "--yes")
+office(NEXT)
+till(NEXT)
+check("the response to a forwarded write is lost, so two clients get the same number",
+      [sql("SELECT LAST_INSERT_ID()") for sql in (office, till)], [[(11,)], [(11,)]])
+cluster.run("heal")
+eventually(replica, (False, 0))
+check("which the merge lists", (rows("SELECT n FROM counter"), reasons("counter")), ([(12,)], ["executed"]))
