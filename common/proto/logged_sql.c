@@ -53,9 +53,15 @@ static void read_alter(struct slice sql, size_t at, struct logged_sql *s)
 		return;
 	}
 	struct token action = token_next(sql, &at);
-	s->verb = token_is_word(action, "ADD")	  ? VERB_ADD_COLUMN
-		  : token_is_word(action, "DROP") ? VERB_DROP_COLUMN
-						  : VERB_RENAME_COLUMN;
+	if (token_is_word(action, "ALTER") || token_take(sql, &at, "CONSTRAINT") ||
+	    token_take(sql, &at, "CHECK")) {
+		s->verb = VERB_CONSTRAIN;
+		return;
+	}
+	s->verb = token_is_word(action, "ADD")	    ? VERB_ADD_COLUMN
+		  : token_is_word(action, "DROP")   ? VERB_DROP_COLUMN
+		  : token_is_word(action, "RENAME") ? VERB_RENAME_COLUMN
+						    : VERB_UNKNOWN;
 	token_take(sql, &at, "COLUMN");
 	copy_name(token_next(sql, &at), s->object);
 	if (s->verb == VERB_RENAME_COLUMN && token_take(sql, &at, "TO"))

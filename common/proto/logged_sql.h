@@ -26,7 +26,8 @@ enum logged_verb {
 	VERB_ADD_COLUMN,
 	VERB_DROP_COLUMN,
 	VERB_RENAME_COLUMN,
-	VERB_REDEFINE, /* it replaces the table's text (agent/store/schema/text.h) */
+	VERB_REDEFINE,	/* it replaces the table's text (agent/store/schema/text.h) */
+	VERB_CONSTRAIN, /* it adds or drops NOT NULL or CHECK, from SQLite 3.53 on */
 	VERB_CREATE_VIEW,
 	VERB_DROP_VIEW,
 	VERB_CREATE_INDEX,

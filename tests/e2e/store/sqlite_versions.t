@@ -192,4 +192,17 @@ holds 'before it drops anything' sql_gives 0 'SELECT count(*) FROM kept'
 run d status -o table
 like_without "$out" n1 SQLite 'equal versions are not mentioned'
 
+# --- ALTER TABLE of the newest library ---
+
+make_cluster new --nodes 1
+start_with "$new" n1
+must_write "CREATE TABLE t(a INTEGER PRIMARY KEY, b DEFAULT 'none', \"constraint\"); INSERT INTO t VALUES(1, 'b', 'c')"
+must_write 'DELETE FROM t'
+run d search wal op:delete -o json
+deleted=$(j '$_->{matches}[0]{position}')
+must_write 'ALTER TABLE t ALTER COLUMN b SET NOT NULL; ALTER TABLE t ADD CONSTRAINT positive CHECK (a > 0);
+	ALTER TABLE t DROP CONSTRAINT positive'
+run_is 0 'an undo passes changes of constraints' d undo "$deleted" -d main --yes
+holds 'and takes none of them for a dropped column' sql_gives bc 'SELECT b || "constraint" FROM t'
+
 finish
