@@ -210,7 +210,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		return;
 	}
 	/* RETURNING sets LAST_INSERT_ID(), although it has no OK packet. */
-	if (rows.kind == SQL_ROWS && s->run.d.offers_ids)
+	if (rows.kind == SQL_ROWS && s->run.d.kind == PLAN_WRITE)
 		counts_id(s, &sum);
 	if (rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY && !procedure_evaluates(s))
 		s->found_rows = found >= 0 ? found : answer_found_rows(s, rows.rows_n);

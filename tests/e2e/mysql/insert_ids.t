@@ -13,4 +13,11 @@ start_mysql_cluster 3
 node=$(follower)
 is "$(ids "$SERVER_PORT")" '1782 statements' 'a real server agrees with the model'
 is "$(ids $((base + 4 * node - 1)))" '1782 statements' 'and so does drover, at a follower'
+
+must_write 'CREATE TABLE plain(id INTEGER PRIMARY KEY, n); CREATE VIRTUAL TABLE words USING fts5(word)'
+must_on_cluster 'INSERT INTO plain(n) VALUES(7), (8) RETURNING n; SELECT LAST_INSERT_ID();
+	DELETE FROM plain WHERE n = 8 RETURNING LAST_INSERT_ID(n); SELECT LAST_INSERT_ID()' main
+is "${said//$'\n'/ }" '7 8 1 8 8' "RETURNING sets it in a table of SQLite's too"
+must_on_cluster "INSERT INTO words VALUES('a'), ('b'); SELECT ROW_COUNT(); UPDATE words SET word = 'c'; SELECT ROW_COUNT()" main
+is "${said//$'\n'/ }" '2 2' "a write to a virtual table counts its own rows, not those of its shadow tables"
 finish
