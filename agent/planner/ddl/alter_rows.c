@@ -11,17 +11,16 @@
 #include "agent/planner/query/select.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
+#include "common/sqlite/column.h"
 
 #include <sodium.h>
 
 /* The name that SQLite's row numbers have beside these columns; NULL: all are taken. */
 static const char *rowid_name(const struct my_table *t)
 {
-	static const char *const names[] = {"rowid", "_rowid_", "oid"};
-
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-		if (my_table_column(t, slice_str(names[i])) == UINT32_MAX)
-			return names[i];
+	for (size_t i = 0; i < ROWID_NAMES_N; i++)
+		if (my_table_column(t, slice_str(rowid_names[i])) == UINT32_MAX)
+			return rowid_names[i];
 	return NULL;
 }
 

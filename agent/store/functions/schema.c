@@ -2,6 +2,7 @@
 #include "agent/store/functions/functions.h"
 
 #include "common/mysql/marks.h"
+#include "common/sqlite/describe.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -49,12 +50,11 @@ static void column_collation(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *table = (const char *)sqlite3_value_text(values[0]);
 	const char *column = (const char *)sqlite3_value_text(values[1]);
-	const char *collation = NULL;
+	const char *collation =
+		table && column ? describe_collation(sqlite3_context_db_handle(c), table, column)
+				: NULL;
 
 	(void)n;
-	if (table && column)
-		sqlite3_table_column_metadata(sqlite3_context_db_handle(c), "main", table, column,
-					      NULL, &collation, NULL, NULL, NULL);
 	sqlite3_result_text(c,
 			    collation && strcasecmp(collation, "NOCASE") == 0 ? "utf8mb4_general_ci"
 									      : "utf8mb4_bin",

@@ -147,53 +147,32 @@ int old_rows_complete(struct old_rows *o, struct change_line *l, struct err *e)
 			    (int)t->name.n, (const char *)t->name.p);
 }
 
-/* The stored columns, each with its place in the primary key, and whether it is the rowid. */
-static const char columns_query[] =
-	"SELECT name, iif(wr, pk, 0), pk AND NOT EXISTS(SELECT 1 FROM pragma_index_list(?1) WHERE "
-	"origin = 'pk') FROM pragma_table_info(?1), (SELECT wr FROM pragma_table_list(?1)) ORDER "
-	"BY cid";
-
-static bool has_name(char *const *names, uint32_t n, const char *name)
-{
-	while (n > 0 && strcasecmp(names[n - 1], name) != 0)
-		n--;
-	return n > 0;
-}
-
 /* Makes the definition that the log would have for the table. */
 static int define(struct old_rows *o, const char *table, struct buf *definition, struct err *e)
 {
-	size_t max = (size_t)sqlite3_limit(o->db, SQLITE_LIMIT_COLUMN, -1), hidden = 0;
-	char **names = calloc(max + 1, sizeof *names);
-	uint32_t *keys = calloc(max, sizeof *keys), n = 0, keys_n = 0;
-	sqlite3_stmt *stmt = NULL;
-	int rc = names && keys ? db_prepare(o->db, columns_query, &stmt, e) : no_memory(e);
+	struct table_description d;
 
-	if (!rc)
-		rc = db_bind(stmt, 1, &(struct value){.type = VALUE_TEXT, .s = slice_str(table)},
-			     e);
-	while (!rc && (rc = db_step(stmt, e)) == 1) {
-		char **name = sqlite3_column_int(stmt, 2) ? &names[max] : &names[n++];
-		if (sqlite3_column_int(stmt, 1)) {
-			keys[sqlite3_column_int(stmt, 1) - 1] = n - 1;
-			keys_n++;
-		}
-		rc = (*name = strdup((const char *)sqlite3_column_text(stmt, 0))) ? 0
-										  : no_memory(e);
+	if (db_describe(o->db, table, DESCRIBE_ROWID, &d, e))
+		return e->code;
+	const char **names = calloc(d.columns_n + 1, sizeof *names);
+	const char *rowid = d.without_rowid ? NULL : d.alias ? d.alias->name : d.rowid_name;
+	uint32_t *keys = calloc(d.keys_n + 1, sizeof *keys), n = 0;
+	int rc = names && keys ? 0 : no_memory(e);
+
+	for (const struct described_column *c = d.columns; !rc && c < d.columns + d.columns_n;
+	     c++) {
+		if (c->storage != COLUMN_ORDINARY || c == d.alias)
+			continue;
+		if (c->key)
+			keys[c->key - 1] = n;
+		names[n++] = c->name;
 	}
-	while (!rc && hidden + 1 < ROWID_NAMES_N && has_name(names, n, rowid_names[hidden]))
-		hidden++;
 	if (!rc)
-		record_definition_put(definition, table, (const char *const *)names, n,
-				      keys_n	   ? NULL
-				      : names[max] ? names[max]
-						   : rowid_names[hidden],
-				      keys, keys_n);
-	for (size_t i = 0; names && i <= max; i++)
-		free(names[i]);
-	sqlite3_finalize(stmt);
+		record_definition_put(definition, table, names, n, rowid, keys,
+				      d.without_rowid ? d.keys_n : 0);
 	free(names);
 	free(keys);
+	describe_done(&d);
 	return rc;
 }
 
