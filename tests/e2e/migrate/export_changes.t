@@ -157,6 +157,12 @@ copy_again
 must_on_cluster 'CREATE TABLE child(id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES t(id), n INT);
 	ALTER TABLE child MODIFY n BIGINT, RENAME TO renamed' other
 run_is 0 'a retyped and renamed table keeps its foreign keys' d export "$URL/other" --verify
+must_on_cluster 'CREATE TABLE unnamed(n INT PRIMARY KEY CHECK (n > 0)); RENAME TABLE unnamed TO moved;
+	ALTER TABLE moved DROP CONSTRAINT moved_chk_1' other
+check=(run_is)
+[ "$SERVER" != mariadb ] || check=(expect_failure "MariaDB does not rename a table's checks with it" run_is)
+"${check[@]}" 0 'an unnamed check is dropped after its table was renamed' d export "$URL/other"
+copy_again
 must_write "CREATE TABLE notes(body TEXT) WITH (TYPE = 'USER')" -d other
 refuses 'a per-user table' per-user
 must_on_cluster 'DROP DATABASE other; CREATE DATABASE other'
