@@ -34,6 +34,17 @@ static uint32_t slot_of(const struct row_conversion *c, struct slice name)
 	return NO_SLOT;
 }
 
+/* A generated column may still exist after its values were discarded. */
+static uint32_t slot_to_change(const struct row_conversion *c, struct slice name)
+{
+	uint32_t found = slot_of(c, name);
+
+	for (uint32_t i = 0; found == NO_SLOT && i < c->slots_n; i++)
+		if (c->slots[i].discarded && slice_eq_nocase(c->slots[i].name, name))
+			found = i;
+	return found;
+}
+
 static int add_step(struct row_conversion *c, uint32_t slot, const struct column_change *change,
 		    struct err *e)
 {
@@ -58,10 +69,12 @@ static int change_slot(struct row_conversion *c, uint32_t i, const struct column
 
 	if (!change->to.n) {
 		slot->format = FORMAT_DROPPED;
-		slot->discarded = change->query.n > 0;
+		slot->discarded |= change->query.n > 0;
 		return 0;
 	}
 	slot->name = change->to;
+	if (slot->discarded)
+		return 0;
 	if (slot->format & FORMAT_UNCONVERTED ||
 	    !column_formats_match(slot->format, change->from_format)) {
 		slot->format |= FORMAT_UNCONVERTED;
@@ -83,7 +96,7 @@ static int change_old_columns(struct row_conversion *c, struct rd columns, struc
 
 	buf_init(&found, SIZE_MAX);
 	for (struct rd r = columns; column_change_next(&r, &change);)
-		wire_u32(&found, slot_of(c, change.from));
+		wire_u32(&found, slot_to_change(c, change.from));
 	struct rd slots = rd_of(buf_slice(&found));
 	while (!rc && buf_ok(&found) && column_change_next(&columns, &change)) {
 		uint32_t i = rd_u32(&slots);
@@ -103,10 +116,11 @@ int row_conversion_follow(struct row_conversion *c, const struct table_change *t
 	for (struct rd r = t->columns; !rc && column_change_next(&r, &change);) {
 		if (change.from.n)
 			continue;
-		uint32_t hidden = slot_of(c, change.to); /* a name of the rowid */
+		/* The name was the rowid's, or that of a column whose loss the history lacks. */
+		uint32_t hidden = slot_of(c, change.to);
 		if (hidden != NO_SLOT) {
 			c->slots[hidden].format = FORMAT_DROPPED;
-			c->slots[hidden].discarded = true;
+			c->slots[hidden].discarded = c->slots[hidden].is_rowid;
 		}
 		if (!(rc = row_conversion_add(c, change.to, FORMAT_UNKNOWN, e)))
 			rc = change_slot(c, c->slots_n - 1, &change, e);

@@ -23,6 +23,7 @@ struct conversion_slot {
 	 * expects another format, which means that the history is incomplete. */
 	uint32_t format;
 	bool discarded; /* it was dropped, but had no value of a client's: it was generated */
+	bool is_rowid;	/* set by the caller: a new column with its name only hides it */
 	bool skipped;	/* set by the caller: its cells need no conversion at the moment */
 };
 

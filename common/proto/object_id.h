@@ -2,7 +2,8 @@
  *
  * A name is stored only as a key, which is a hash. An object without a stored id has its key as its
  * id. So a namespace from before feature level 5 needs no migration, and a new table's columns need
- * no space. An id is stored when a table is created, a column is added, or either is renamed.
+ * no space. An id is stored when a table is created, a column is added or changed, or
+ * either is renamed. The former name of a column gets a new id, for the next column of that name.
  *
  * Ids are comparable only within one lineage, which begins with a namespace's first table event
  * (table_event.h). A namespace that is loaded from a dump or a backup begins a new one.

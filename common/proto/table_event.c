@@ -53,16 +53,17 @@ void table_events_add_description(struct table_events_maker *m, struct slice des
 /* Whether the planner has described the statement's effect, or it has none on stored values. */
 static bool is_described(struct table_events_maker *m, const struct logged_sql *s)
 {
-	/* The planner knows the definition of a per-user table, but not the users' tables. */
-	if (!m->planned || strchr(s->table, '@'))
+	if (!m->planned)
 		return false;
 	if (m->described.n && s->verb == VERB_CREATE_TABLE)
 		strcpy(m->copy, s->table);
-	if (s->verb == VERB_REDEFINE || (m->copy[0] && strcmp(s->table, m->copy) == 0))
+	if (m->copy[0] && strcmp(s->table, m->copy) == 0)
 		return true;
 	/* ALTER IGNORE deletes rows. */
-	return slice_is(m->described, s->table) && s->verb != VERB_RENAME_TABLE &&
-	       s->verb != VERB_DELETE;
+	if (slice_is(m->described, s->table))
+		return s->verb != VERB_RENAME_TABLE && s->verb != VERB_DELETE;
+	/* The planner knows the definition of a per-user table, but not the users' tables. */
+	return s->verb == VERB_REDEFINE && !strchr(s->table, '@');
 }
 
 /* false: the statement has no event. */

@@ -37,7 +37,7 @@ bool undo_cells_add(struct slice encoded, struct undo_cell *cells, uint32_t n)
 		uint64_t column = rd_varint(&r);
 		if (column >= n)
 			return false;
-		cells[column] = (struct undo_cell){true, value_get(&r)};
+		cells[column] = (struct undo_cell){.known = true, .value = value_get(&r)};
 	}
 	return rd_ok(&r);
 }

@@ -36,6 +36,7 @@ bool undo_change_get(struct rd *r, struct undo_change *ret_change);
 struct undo_cell {
 	bool known;
 	struct value value;
+	bool unfit; /* the value cannot be converted for its column as it is now; not encoded */
 };
 
 /* Appends the column number and the value of each known cell. */

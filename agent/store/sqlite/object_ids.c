@@ -18,18 +18,6 @@ static int put(struct connection *c, int64_t table, struct slice name, int64_t i
 			   (long long)object_key(table, name), (long long)id, (long long)table);
 }
 
-/* Removes a name, and returns the id that it had. */
-static int take(struct connection *c, int64_t table, struct slice name, int64_t *ret_id,
-		struct err *e)
-{
-	int64_t key = object_key(table, name);
-
-	return find(c, key, ret_id, e)
-		       ? e->code
-		       : own_sql_run(c, e, "DELETE FROM main.drover_meta WHERE id=%lld",
-				     (long long)key);
-}
-
 /* Raises the table's version, and keeps the change unless it is unknown. */
 static int add_version(struct connection *c, int64_t table, const struct table_event *v,
 		       struct err *e)
@@ -51,7 +39,8 @@ static int add_version(struct connection *c, int64_t table, const struct table_e
 	return own_sql_run_kept(c, "REPLACE INTO main.drover_meta VALUES(?, ?, ?, -4)", row, e);
 }
 
-/* All old names go first, since columns may swap them. */
+/* All old names go first, since columns may swap them. A name that is given up gets a new id at
+ * once, because an event omits the added columns whose values the table computes itself. */
 static int follow_columns(struct connection *c, int64_t table, const struct table_event *v,
 			  struct err *e)
 {
@@ -62,8 +51,11 @@ static int follow_columns(struct connection *c, int64_t table, const struct tabl
 	buf_init(&ids, SIZE_MAX);
 	for (struct rd r = v->change.columns; !code && column_change_next(&r, &column);) {
 		int64_t id = object_key((int64_t)v->id, column.to);
-		if (column.from.n)
-			code = take(c, table, column.from, &id, e);
+		/* Otherwise it is generated, and may have lost only its values. */
+		bool moves = column.from.n && (column.to.n || !column.query.n);
+		if (moves && !(code = find(c, object_key(table, column.from), &id, e)))
+			code = put(c, table, column.from, object_key((int64_t)v->id, column.from),
+				   e);
 		wire_u64(&ids, (uint64_t)id);
 	}
 	if (!code && !buf_ok(&ids))
@@ -71,7 +63,7 @@ static int follow_columns(struct connection *c, int64_t table, const struct tabl
 	struct rd taken = rd_of(buf_slice(&ids));
 	for (struct rd r = v->change.columns; !code && column_change_next(&r, &column);) {
 		int64_t id = (int64_t)rd_u64(&taken);
-		if (column.to.n && id != object_key(table, column.to))
+		if (column.to.n)
 			code = put(c, table, column.to, id, e);
 	}
 	buf_done(&ids);
@@ -91,7 +83,9 @@ static int follow(struct connection *c, const struct table_event *v, struct err 
 	}
 	if (v->kind != TABLE_RENAMED && v->kind != TABLE_DROPPED)
 		return 0;
-	if (take(c, 0, v->table, &id, e))
+	int64_t key = object_key(0, v->table);
+	if (find(c, key, &id, e) ||
+	    own_sql_run(c, e, "DELETE FROM main.drover_meta WHERE id=%lld", (long long)key))
 		return e->code;
 	if (v->kind == TABLE_RENAMED)
 		return put(c, 0, v->change.new_name, id, e);

@@ -63,6 +63,22 @@ static int add_defaults(struct undo_table *t, uint32_t logged_n, struct err *e)
 	return 0;
 }
 
+/* If a generated column has lost its logged values and is ordinary now, nothing computes them. */
+static void place_discarded(struct undo_table *t, uint32_t logged_n)
+{
+	struct row_conversion *plan = &t->conversion.plan;
+	const struct undo_key placed = {t->places, plan->slots_n, 0};
+
+	for (uint32_t i = 0; i < logged_n; i++) {
+		uint32_t column = undo_table_column(t, plan->slots[i].name);
+		if (plan->slots[i].discarded && column < t->declared_n &&
+		    t->columns[column].kind < UNDO_COLUMN_COMPUTED && !key_has(&placed, column)) {
+			plan->slots[i].format = FORMAT_UNCONVERTED;
+			t->places[i] = column;
+		}
+	}
+}
+
 /* The rowid's slot follows those of the columns. */
 static int make_conversion(struct undo_table *t, struct undo_walk walk, struct err *e)
 {
@@ -76,6 +92,8 @@ static int make_conversion(struct undo_table *t, struct undo_walk walk, struct e
 		rc = row_conversion_add(
 			plan, i < logged.columns_n ? rd_bytes(&logged.columns) : logged.rowid_name,
 			FORMAT_UNKNOWN, e);
+	if (!rc)
+		plan->slots[logged.columns_n].is_rowid = true;
 	for (const struct table_change *change; !rc && (change = undo_walk_next(&walk));)
 		rc = row_conversion_follow(plan, change, e);
 	if (rc)
@@ -88,6 +106,7 @@ static int make_conversion(struct undo_table *t, struct undo_walk walk, struct e
 		bool exists = plan->slots[i].format != FORMAT_DROPPED && column < t->declared_n;
 		t->places[i] = exists ? column : UNDO_NO_COLUMN;
 	}
+	place_discarded(t, logged.columns_n);
 	return add_defaults(t, logged.columns_n + 1, e);
 }
 
@@ -164,7 +183,7 @@ static void note_losses(struct undo_table *t, const struct record *r)
 		if (slot->format == FORMAT_DROPPED && !slot->discarded && i <= r->table->columns_n)
 			note_dropped(t, slot->name);
 		else if (cell_at(t, BEFORE, i)->unfit && t->places[i] != UNDO_NO_COLUMN)
-			t->unfit = t->columns[t->places[i]].name;
+			t->before[t->places[i]].unfit = true;
 	}
 }
 
@@ -182,7 +201,7 @@ static void limit_content(struct undo_table *t, uint32_t logged_n)
 
 static struct undo_cell known_value(const struct conversion_cell *cell)
 {
-	return (struct undo_cell){cell->known, cell->value};
+	return (struct undo_cell){.known = cell->known, .value = cell->value};
 }
 
 /* With `fills`, the row before the change also gets the values of added columns. */
@@ -225,7 +244,6 @@ int logged_rows_read(struct undo_table *t, const struct change_line *l, struct u
 		limit_content(t, n + 1);
 	if (fill_slots(t, l, reading, e) || convert(t, original && r->kind == RECORD_DELETE, n, e))
 		return e->code;
-	t->unfit = NULL;
 	if (original)
 		note_losses(t, r);
 	for (uint32_t i = 0; i < t->width; i++)

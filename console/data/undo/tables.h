@@ -49,10 +49,8 @@ struct undo_table {
 	uint32_t foreign_n, referenced_n;
 	struct buf timestamps; /* varints: the columns with ON UPDATE CURRENT_TIMESTAMP */
 	/* From logged_rows_read(): what is known of the row before and after, and what was written;
-	 * a column whose old value does not fit its current type, or NULL; and as byte strings the
-	 * columns with old values that have been dropped. */
+	 * and as byte strings the columns with old values that have been dropped. */
 	struct undo_cell *before, *after, *written;
-	const char *unfit;
 	struct buf dropped;
 	/* From undo_plan_cells(). */
 	struct undo_cell *old, *new;

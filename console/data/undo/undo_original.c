@@ -217,13 +217,15 @@ static int take_row(void *ctx, const struct change_line *l, struct err *e)
 	for (uint32_t i = 0; i < t->width; i++) {
 		if (row.verb != UNDO_DELETE && !t->old[i].known)
 			t->old[i] = t->before[i];
+		/* A value that the transaction itself has written need not fit. */
+		if (row.verb != UNDO_DELETE && t->before[i].unfit && !t->new[i].known) {
+			snprintf(reason, sizeof reason,
+				 "the old value of %s does not fit its current definition",
+				 t->columns[i].name);
+			row.reason = slice_str(reason);
+		}
 		if (t->written[i].known)
 			t->new[i] = t->written[i];
-	}
-	if (t->unfit && row.verb != UNDO_DELETE) {
-		snprintf(reason, sizeof reason, "the old value of %s does not fit its current type",
-			 t->unfit);
-		row.reason = slice_str(reason);
 	}
 	row.verb = deletes ? UNDO_INSERT : row.verb;
 	row.old = undo_encode(&u->old, t, t->old);
@@ -383,7 +385,8 @@ static int join_replaced(struct undo *u, struct undo_row *row, const struct undo
 	bool differs = false;
 	for (uint32_t i = 0; i < t->content.n; i++) {
 		uint32_t column = t->content.columns[i];
-		t->written[column] = (struct undo_cell){true, t->new[column].value};
+		t->written[column] =
+			(struct undo_cell){.known = true, .value = t->new[column].value};
 		differs |= !undo_cells_equal(&t->old[column], &t->new[column]);
 	}
 	row->new = undo_encode(&u->old, t, t->written);

@@ -269,6 +269,16 @@ def added_again():
     check("... and can be given it", [retry("g", "SET b = 5"), office("SELECT b FROM g")], [[], [(5,)]])
 
 
+def added_after_a_rebuild():
+    office("CREATE TABLE ar(id INT PRIMARY KEY, b INT); INSERT INTO ar VALUES(1, 1)")
+    yield
+    till("INSERT INTO ar VALUES(2, 5); UPDATE ar SET b = 7 WHERE id = 1")
+    office("DROP TABLE ar; CREATE TABLE ar(id INT PRIMARY KEY); ALTER TABLE ar ADD b INT DEFAULT 1; "
+           "INSERT INTO ar VALUES(1, 1)")
+    yield
+    check("nor that of a column that was lost with its table", conflicts("ar"), ["schema", "schema"])
+
+
 def other_keys():
     office("CREATE TABLE fewer(a INT, b INT, PRIMARY KEY(a, b)); INSERT INTO fewer VALUES(1, 1), (1, 2); "
            "CREATE TABLE rounded(a DECIMAL(5,1) PRIMARY KEY); INSERT INTO rounded VALUES(1.2), (1.4); "
@@ -335,7 +345,8 @@ cluster.native("CREATE NAMESPACE shop WITH (CONFLICTS = 'MERGE')")
 office, till = session(1), session(2)
 cases = [*(same_as_twin(f"a{i}", *each) for i, each in enumerate(ALTERS)), versions_and_policies(),
          sqlite_dialect(), rebuilt_by_hand(), changed_while_strict(), truncated(), too_narrow(), *matrix(),
-         per_user(), too_large(), numbered(), added_again(), edited_log(), other_keys(), restored()]
+         per_user(), too_large(), numbered(), added_again(), added_after_a_rebuild(), edited_log(),
+         other_keys(), restored()]
 advance()
 office("CREATE TABLE ready(a INT); ALTER TABLE ready ADD b INT; INSERT INTO ready VALUES(1, 2)")
 eventually(lambda: till("SELECT b FROM ready"), [(2,)])

@@ -224,7 +224,7 @@ def what_cannot_be_restored(sql):
     result = undo(position, "--table", "v", status=(3,))
     check("so does the result", result["dropped_columns"], [{"table": "v", "column": "gone"}])
     check("a row whose old value does not fit is left alone", [(r["key"], r["left"]) for r in result["rows"]],
-          [({"id": 1}, "the old value of word does not fit its current type")])
+          [({"id": 1}, "the old value of word does not fit its current definition")])
     check("and the other is converted", sql("SELECT * FROM v"), [(1, 0, 0), (2, 22, 2)])
     only_dropped = last_write(sql, "CREATE TABLE thin(id INT PRIMARY KEY, gone INT)",
                               "INSERT INTO thin VALUES(1, 1)", "UPDATE thin SET gone = 0")
@@ -259,6 +259,49 @@ def narrowed_integers(sql):
           [(v if -128 <= v <= 127 else 0,) for v in values])
 
 
+def values_in_between(sql):
+    position = last_write(sql, "CREATE TABLE twice(id INT PRIMARY KEY, v INT, w INT)",
+                          "INSERT INTO twice VALUES(1, 1, 1), (2, 2, 1000)", "BEGIN",
+                          "UPDATE twice SET v = 1000", "UPDATE twice SET v = 0, w = 0", "COMMIT")
+    sql("ALTER TABLE twice MODIFY v TINYINT, MODIFY w TINYINT")
+    undo(position, status=(3,))
+    check("only the value before the transaction has to fit", sql("SELECT * FROM twice"),
+          [(1, 1, 1), (2, 0, 0)])
+
+
+def no_longer_generated(sql):
+    position = last_write(sql, "CREATE TABLE g(id INT PRIMARY KEY, v INT, g INT AS (v * 2) STORED, n INT)",
+                          "INSERT INTO g(id, v, n) VALUES(1, 1, 1), (2, 2, 2), (3, 3, 3)", "BEGIN",
+                          "DELETE FROM g WHERE id = 1", "UPDATE g SET v = 0 WHERE id = 2",
+                          "UPDATE g SET n = 0 WHERE id = 3", "COMMIT")
+    sql("ALTER TABLE g MODIFY v DECIMAL(9,2)")
+    sql("ALTER TABLE g CHANGE g h INT")
+    undo(position, status=(3,))
+    check("rows are left alone if nothing computes their old generated value",
+          sql("SELECT id, h, n FROM g"), [(2, 0, 2), (3, 6, 3)])
+
+
+def names_that_were_used_before(sql):
+    backup = os.path.join(work, "names.db")
+    for statement in ("CREATE TABLE r(id INT PRIMARY KEY, ref CHAR(36))", "INSERT INTO r VALUES(1, 'old')",
+                      "CREATE TABLE `a@b`(id INT PRIMARY KEY)", "ALTER TABLE `a@b` ADD x INT",
+                      "INSERT INTO `a@b` VALUES(1, 10)"):
+        sql(statement)
+    cluster.backup(WRONG, backup)
+    position = last_write(sql, "DELETE FROM r", "DELETE FROM `a@b`")
+    for change in ("r RENAME COLUMN ref TO former", "r ADD ref CHAR(36) DEFAULT (UUID()) AFTER id",
+                   "`a@b` RENAME COLUMN x TO y", "`a@b` MODIFY y DECIMAL(5,1)"):
+        sql(f"ALTER TABLE {change}")
+    cluster.run("restore", backup, "--into", WRONG, "--table", "r", "--yes")
+    check("a column of UUIDs does not get the values of one that had its name",
+          sql("SELECT LENGTH(ref), former FROM r"), [(36, "old")])
+    for command in (("undo", position, "-d", WRONG), ("restore", backup, "--into", WRONG, "--table", "a@b")):
+        cluster.run(*command, "--yes")
+        check(f"{command[0]} follows a table with @ in its name", sql("SELECT CONCAT(y) FROM `a@b`"),
+              [("10.0",)])
+        sql("DELETE FROM `a@b`")
+
+
 def rebuilt_by_hand(sql):
     position = last_write(sql, "CREATE TABLE live(id INT PRIMARY KEY)", "INSERT INTO live VALUES(1)")
     sql("CREATE TABLE copied AS SELECT * FROM live")
@@ -276,6 +319,8 @@ def restores_that_alter_table_would_contradict(sessions):
         sql("SET time_zone = 'Europe/Berlin'")
     for column, value, migration, refusal in (
             ("INT", "1", "ADD g INT AS (v + 1) STORED", None),
+            ("INT", "1", "RENAME COLUMN v TO w; ADD v INT AS (w + 1) STORED AFTER id", None),
+            ("INT", "1", "RENAME COLUMN v TO w; ADD v INT AS (w + 1) AFTER id; MODIFY w BIGINT", None),
             ("INT", "1", "ADD KEY((v + 1))", None),
             ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED", None),
             ("INT AS (id * 2) STORED", "DEFAULT", "ADD n INT DEFAULT 4", None),
@@ -373,6 +418,9 @@ def main():
     what_cannot_be_restored(sessions[WRONG])
     keys_on_expressions(sessions[WRONG])
     narrowed_integers(sessions[WRONG])
+    values_in_between(sessions[WRONG])
+    no_longer_generated(sessions[WRONG])
+    names_that_were_used_before(sessions[WRONG])
     rebuilt_by_hand(sessions[WRONG])
     restores_that_alter_table_would_contradict(sessions)
     other_tables_of_the_same_name(sessions[WRONG])
