@@ -28,7 +28,7 @@ static int count_row(void *ctx, struct copy_rows_table *t, enum copy_rows_state 
 	t->missing += state == COPY_ROWS_MISSING;
 	t->different += state == COPY_ROWS_DIFFERENT;
 	if (state == COPY_ROWS_MISSING || (state == COPY_ROWS_DIFFERENT && m->o.overwrite))
-		t->bytes += row.n;
+		t->bytes += row.n + t->filled_values.len;
 	if (t->rows % TELL_ROWS == 0)
 		tell(m, "comparing rows of", t->name, t->rows);
 	return 0;
@@ -108,8 +108,12 @@ static void put_statements(struct writing *w, const struct copy_rows_table *t)
 		buf_printf(&w->insert, i ? "," : "(");
 		db_quote(&w->insert, t->columns.at[i]);
 	}
+	for (size_t i = 0; i < t->filled.n; i++) {
+		buf_printf(&w->insert, ",");
+		db_quote(&w->insert, t->filled.at[i]);
+	}
 	buf_printf(&w->insert, ") SELECT ");
-	for (size_t i = 0; i < t->columns.n; i++)
+	for (size_t i = 0; i < t->columns.n + t->filled.n; i++)
 		buf_printf(&w->insert, i ? ",?%zu" : "?%zu", i + 1);
 	buf_printf(&w->insert, " WHERE true");
 	put_references(&w->insert, t, w->once);
@@ -147,9 +151,11 @@ static int write_row(void *ctx, struct copy_rows_table *t, enum copy_rows_state 
 		w->values[i] = value_get(&rd);
 	if (++w->rows % TELL_ROWS == 0)
 		tell(w->m, "rows restored to", t->name, w->rows);
-	return sender_add(w->sender,
-			  buf_slice(state == COPY_ROWS_MISSING ? &w->insert : &w->update),
-			  w->values, (uint32_t)t->columns.n, e);
+	if (state == COPY_ROWS_DIFFERENT)
+		return sender_add(w->sender, buf_slice(&w->update), w->values,
+				  (uint32_t)t->columns.n, e);
+	return sender_add(w->sender, buf_slice(&w->insert), w->values,
+			  (uint32_t)(t->columns.n + t->filled.n), e);
 }
 
 /* Statement texts, which must stay valid until everything has been written. */
@@ -234,10 +240,14 @@ static bool is_needed(const struct copy_rows *m, const struct copy_rows_table *t
 
 static int write_table(struct writing *w, struct copy_rows_table *t, struct err *e)
 {
-	struct value *values = realloc(w->values, (t->columns.n + 1) * sizeof *values);
+	struct value *values =
+		realloc(w->values, (t->columns.n + t->filled.n + 1) * sizeof *values);
+	struct rd filled = rd_of(buf_slice(&t->filled_values));
 
 	if (!values)
 		return err_set(e, ERR_NOMEM, "no memory to write table %s", t->name);
+	for (size_t i = 0; i < t->filled.n; i++)
+		values[t->columns.n + i] = value_get(&filled);
 	w->values = values;
 	w->rows = 0;
 	put_statements(w, t);

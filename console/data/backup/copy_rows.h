@@ -66,7 +66,12 @@ struct copy_rows_table {
 	struct texts file_columns; /* the same, as the file calls them */
 	size_t *keys;		   /* positions in columns; none: whole rows are compared */
 	size_t keys_n;
-	struct texts added;   /* only the namespace has them: rows get their default */
+	struct texts added; /* only the namespace has them */
+	/* Those of `added` to which ALTER TABLE gave one value in all rows, and these values,
+	 * encoded. Inserted rows get them too. The other added columns get their current default.
+	 */
+	struct texts filled;
+	struct buf filled_values;
 	struct texts dropped; /* columns that only the file has: their values are left out */
 	/* The table's schema changes since the file was made, each encoded by wire_bytes(), and the
 	 * conversion that repeats them on the file's rows. Its first columns (slots) are
@@ -153,7 +158,8 @@ int copy_rows_check_parent(const struct copy_rows *m, const struct texts *file,
 			   const struct copy_rows_table *t, struct copy_rows_reference *r,
 			   const struct texts *file_columns, const struct texts *live_columns,
 			   struct err *e);
-/* Private: plans t->conversion. Returns 1, or 0 if the table's history is not known. */
+/* Private: plans t->conversion and sets t->filled. Returns 1, or 0 if the table's history is not
+ * known. */
 int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struct err *e);
 
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e);

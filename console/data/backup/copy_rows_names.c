@@ -171,6 +171,43 @@ static int read_change(struct copy_rows *m, struct copy_rows_table *t, int64_t v
 	return buf_ok(&t->changes) ? 1 : err_set(e, ERR_NOMEM, "no memory for a table's history");
 }
 
+/* Whether the step gives a column that is still there its first value, and needs no other. */
+static bool adds_constant(const struct copy_rows_table *t, const struct conversion_step *step)
+{
+	const struct conversion_slot *slot = &t->conversion.plan.slots[step->slot];
+
+	return !step->change.from.n && !step->change.inputs.n && slot->format != FORMAT_DROPPED &&
+	       copy_rows_rules_find(&t->added, slot->name) < t->added.n;
+}
+
+/* Converts a row without values. A column that has since been filled by an UPDATE, and then made
+ * NOT NULL, is left to its default. */
+static int fill_added(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
+{
+	const struct row_conversion *plan = &t->conversion.plan;
+	const struct my_table *now = &t->rules->now;
+	struct conversion_cell *cells = calloc(plan->slots_n + 1, sizeof *cells);
+
+	if (!cells)
+		return err_set(e, ERR_NOMEM, "no memory for a table's history");
+	int rc = leader_conversion_run(&t->conversion, m->caller, m->o.namespace, cells, 1, 1, e);
+	buf_init(&t->filled_values, SIZE_MAX);
+	for (size_t i = 0; i < plan->steps_n && !rc; i++) {
+		const struct conversion_cell *cell = &cells[plan->steps[i].slot];
+		struct slice name = plan->slots[plan->steps[i].slot].name;
+		uint32_t column = my_table_column(now, name);
+		if (!adds_constant(t, &plan->steps[i]) || cell->unfit || column == UINT32_MAX ||
+		    (cell->value.type == VALUE_NULL && now->columns[column].flags & MY_NOT_NULL))
+			continue;
+		value_put(&t->filled_values, &cell->value);
+		rc = texts_add(&t->filled, (const char *)name.p, name.n, e);
+	}
+	free(cells);
+	return rc || buf_ok(&t->filled_values)
+		       ? rc
+		       : err_set(e, ERR_NOMEM, "no memory for a table's history");
+}
+
 int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	int64_t key = object_version_key(t->id, 0), version = stored_id(m->file_ids, key),
@@ -193,5 +230,5 @@ int copy_rows_read_history(struct copy_rows *m, struct copy_rows_table *t, struc
 		const struct table_change change = table_change_of(rd_bytes(&r));
 		rc = row_conversion_follow(&t->conversion.plan, &change, e);
 	}
-	return rc ? rc : 1;
+	return rc || fill_added(m, t, e) ? e->code : 1;
 }

@@ -189,11 +189,12 @@ static int match_rules(struct copy_rows *m, struct copy_rows_table *t, struct er
 	if (!rc)
 		rc = each_live(m, WITHOUT_DEFAULT, &name, take_text, &without_default, e);
 	if (!rc && sql.n == 2)
-		rc = copy_rows_rules_new(&t->rules, &m->o, t, sql.at[0], sql.at[1],
-					 &without_default, e);
+		rc = copy_rows_rules_new(&t->rules, &m->o, t, sql.at[0], sql.at[1], e);
 	if (!rc && t->rules && (rc = copy_rows_read_history(m, t, e)) == 0)
 		rc = retype_new(&t->retype, &t->rules->old, &t->rules->now, t->file_columns.at,
 				t->columns.at, t->columns.n, e);
+	if (rc >= 0 && t->rules)
+		copy_rows_rules_check_defaults(t, &without_default);
 	texts_done(&without_default);
 	texts_done(&sql);
 	return rc < 0 ? rc : 0;
@@ -556,6 +557,7 @@ void copy_rows_done(struct copy_rows *m)
 		}
 		leader_conversion_done(&t->conversion);
 		buf_done(&t->changes);
+		buf_done(&t->filled_values);
 		retype_free(t->retype);
 		copy_rows_rules_free(t->rules);
 		free(t->references);
@@ -564,7 +566,7 @@ void copy_rows_done(struct copy_rows *m)
 		free(t->file_name);
 		struct texts *const all[] = {&t->columns,  &t->added,	      &t->dropped,
 					     &t->triggers, &t->trigger_names, &t->makes,
-					     &t->indexing, &t->file_columns};
+					     &t->indexing, &t->file_columns,  &t->filled};
 		for (size_t k = 0; k < sizeof all / sizeof all[0]; k++)
 			texts_done(all[k]);
 	}

@@ -125,7 +125,7 @@ static void leave_to_leader(struct copy_rows_rules *r, struct copy_rows_table *t
 
 int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_options *o,
 			struct copy_rows_table *t, const char *old_sql, const char *new_sql,
-			const struct texts *without_default, struct err *e)
+			struct err *e)
 {
 	struct copy_rows_rules *r = calloc(1, sizeof *r);
 
@@ -148,21 +148,32 @@ int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_ro
 	for (uint32_t i = 0; i < r->now.columns_n; i++) {
 		const struct my_column *c = &r->now.columns[i];
 		examine_check(r, new_sql, c->name, c->check);
-		bool needs_default = c->flags & (MY_DEFAULT_IS_SQL | MY_NOT_NULL) &&
-				     !(c->flags & MY_AUTO_INCREMENT) &&
-				     copy_rows_rules_find(&t->added, c->name) < t->added.n;
 		if (c->generated.n)
 			leave_to_leader(r, t, c);
-		else if (needs_default &&
-			 copy_rows_rules_find(without_default, c->name) < without_default->n)
+	}
+	*ret_rules = r;
+	return 0;
+}
+
+void copy_rows_rules_check_defaults(const struct copy_rows_table *t,
+				    const struct texts *without_default)
+{
+	struct copy_rows_rules *r = t->rules;
+
+	for (uint32_t i = 0; i < r->now.columns_n; i++) {
+		const struct my_column *c = &r->now.columns[i];
+		bool needs_default = c->flags & (MY_DEFAULT_IS_SQL | MY_NOT_NULL) &&
+				     !(c->flags & MY_AUTO_INCREMENT) && !c->generated.n &&
+				     copy_rows_rules_find(&t->added, c->name) < t->added.n &&
+				     copy_rows_rules_find(&t->filled, c->name) == t->filled.n;
+		if (needs_default &&
+		    copy_rows_rules_find(without_default, c->name) < without_default->n)
 			snprintf(r->obstacle, sizeof r->obstacle,
 				 "the default of the new column %.*s%s", SHOWN(c->name),
 				 c->flags & MY_DEFAULT_IS_SQL
 					 ? ""
 					 : ", which is NOT NULL without a DEFAULT clause");
 	}
-	*ret_rules = r;
-	return 0;
 }
 
 void copy_rows_rules_free(struct copy_rows_rules *r)

@@ -25,11 +25,13 @@ struct copy_rows_rules {
 };
 
 /* copy_rows_rules.c. old_sql and new_sql are the table's CREATE TABLE in the file and in the
- * namespace; without_default lists its columns to which SQLite gives no default. Removes those
- * generated columns from t whose values in the file may be outdated. */
+ * namespace. Removes those generated columns from t whose values in the file may be outdated. */
 int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_options *o,
 			struct copy_rows_table *t, const char *old_sql, const char *new_sql,
-			const struct texts *without_default, struct err *e);
+			struct err *e);
+/* Call it once t->filled is set. without_default: the columns to which SQLite gives no default. */
+void copy_rows_rules_check_defaults(const struct copy_rows_table *t,
+				    const struct texts *without_default);
 void copy_rows_rules_free(struct copy_rows_rules *r);
 /* The position of a MySQL name in a list of columns, or t->n. */
 size_t copy_rows_rules_find(const struct texts *t, struct slice name);

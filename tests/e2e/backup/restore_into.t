@@ -95,6 +95,10 @@ my "ALTER TABLE computed MODIFY g INT AS (v * 3) STORED; UPDATE computed SET v =
 run_is 0 'a row is overwritten after its generated column has changed' into computed --overwrite --yes
 rows_are 'SELECT v, g FROM computed' 1:3 'which follows the new expression'
 
+my 'DELETE FROM later; ALTER TABLE later ADD n INT; ALTER TABLE later MODIFY n INT NOT NULL DEFAULT 5, DROP KEY s'
+run_is 0 'a column was added with NULL, which it no longer accepts' into later
+rows_are 'SELECT DISTINCT n FROM later' 5 'so it gets the current default'
+
 # --- tables of format 1, where only MySQL clients are held to such rules ---
 
 my "DELETE FROM legacy WHERE id < 3"

@@ -36,6 +36,7 @@ class History:
     def __init__(self, rng, sessions, mysql):
         self.rng, self.sessions, self.mysql, self.script = rng, sessions, mysql, []
         self.table, self.key, self.key_type = next(names), "id", rng.choice([*KEYS, None])
+        self.key_width, self.has_dropped = 0, False
         self.columns = {next(names): Column(rng.choice(list(KINDS)), 0) for _ in range(4)}
         key = f"id {self.key_type} PRIMARY KEY" if self.key_type else "id INT"
         if not mysql and self.key_type == "INT":
@@ -120,6 +121,7 @@ class History:
             return []
         name = self.rng.choice(list(self.columns))
         del self.columns[name]
+        self.has_dropped = True
         return self.alter(f"DROP COLUMN {name}")
 
     def add_index(self):
@@ -142,7 +144,8 @@ class History:
     def widen_key(self):
         if not self.key_type:
             return []
-        return self.alter(f"MODIFY {self.key} {self.rng.choice(KEYS[self.key_type])}")
+        self.key_width = self.rng.randrange(self.key_width, len(KEYS[self.key_type]))
+        return self.alter(f"MODIFY {self.key} {KEYS[self.key_type][self.key_width]}")
 
     def migrate(self):
         choices = [self.rename_table, self.rename_column, self.swap_columns, self.add_column,
@@ -163,6 +166,13 @@ def undo(position, *more, status=(0,)):
     return json.loads(said)
 
 
+def undo_all(h, position):
+    """Returns the number of rows. The exit status is 3 if only dropped columns had changed."""
+    result = undo(position, status=(0, 3) if h.has_dropped else (0,))
+    assert not result["left"], result
+    return result["undone"]
+
+
 def play(h):
     backup, first_name = os.path.join(work, "before.db"), h.table
     cluster.backup(WRONG, backup)
@@ -172,12 +182,12 @@ def play(h):
         if h.rng.random() < 0.6:
             h.both(h.write(LATE, 20 + i))
     if position:
-        seen["undone"] += undo(position)["undone"]
+        seen["undone"] += undo_all(h, position)
         if h.rows(WRONG) != h.rows(TWIN):
             return f"after the undo: {h.rows(WRONG)} instead of {h.rows(TWIN)}"
         if h.rng.random() < 0.5:
             h.migrate()
-        if undo(position)["undone"]:
+        if undo_all(h, position):
             return "a second undo has changed rows"
     if not h.key_type:
         return None
@@ -331,7 +341,10 @@ def restores_that_alter_table_would_contradict(sessions):
             ("INT AS (id * 2) STORED", "DEFAULT", "MODIFY v INT AS (id * 3) STORED; MODIFY v INT",
              "cannot be converted"),
             ("INT, g BIGINT AS (v * 2) STORED", "3, DEFAULT", "MODIFY v BIGINT", None),
-            ("INT", "1", "ADD n INT NOT NULL", "the default of the new column n"),
+            ("INT", "1", "ADD n INT NOT NULL", None),
+            ("INT", "1", "ADD n INT DEFAULT 3; CHANGE n m DECIMAL(4,1) DEFAULT 4", None),
+            ("INT", "1", "ADD n INT; ALTER n SET DEFAULT 4", None),
+            ("INT", "1", "ADD n INT DEFAULT (v + 1)", "the default of the new column n"),
             ("INT", "1", "DROP v, ADD v INT DEFAULT 7", None),
             ("INT", "2", "MODIFY v ENUM('3', '1', '2')", None),
             ("INT(5) ZEROFILL", "42", "MODIFY v VARCHAR(9)", None),
