@@ -249,9 +249,13 @@ static void renew(struct http_server *s)
 	struct err e = {0};
 
 	stamp(s, stamps);
-	if (!s->tls || memcmp(stamps, s->stamps, sizeof stamps) == 0)
+	if (memcmp(stamps, s->stamps, sizeof stamps) == 0)
 		return;
-	if (add(s, &e) == 0) {
+	if (!s->tls) {
+		memcpy(s->stamps, stamps, sizeof stamps);
+		log_warn("http", "%s or %s has changed, but HTTPS begins only after a restart",
+			 names[0], names[1]);
+	} else if (add(s, &e) == 0) {
 		memcpy(s->stamps, stamps, sizeof stamps);
 		s->failures = 0;
 		log_info("http", "reloaded the HTTPS key and certificate");

@@ -2,10 +2,10 @@
  *
  * libmicrohttpd needs about 30 µs of processor time for a request that another thread answers, most
  * of it for suspending and resuming the connection; a request itself needs less. So these threads
- * accept the connections and look at what has arrived without taking it out of the
- * socket (MSG_PEEK). A request that head.h understands is taken and runs the same steps as any
- * other (exchange.h). At anything else the connection is handed to libmicrohttpd for good, which
- * finds every byte of the request still there. With TLS, every connection is handed over at once.
+ * accept the connections and look at what has arrived without taking it out of the socket
+ * (MSG_PEEK). A request that head.h understands is taken and runs the same steps as any other
+ * (exchange.h). At anything else the connection is handed to libmicrohttpd for good, which finds
+ * every byte of the request still there. With TLS, every connection is handed over at once.
  *
  * A connection belongs to one thread and has one request under way; the next ones wait in the
  * socket. Input is reported once (EPOLLET), so `more` remembers that there may be some. Other

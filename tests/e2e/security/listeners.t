@@ -158,8 +158,9 @@ make_pair() { # NAME
 }
 make_pair first
 make_pair second
-run d stop 2 --yes
 cp "$WORK/first.crt" "$C/node2/http.crt"
+holds 'a node that serves plain HTTP asks for a restart' until_true 60 log_has 2 'HTTPS begins only after a restart'
+run d stop 2 --yes
 cp "$WORK/second.key" "$C/node2/http.key"
 run_agent "$C/node2/agent.ini"
 is "$code" 1 'a node whose key does not fit its certificate does not start'
