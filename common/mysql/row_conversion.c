@@ -128,12 +128,18 @@ int row_conversion_follow(struct row_conversion *c, const struct table_change *t
 	return rc;
 }
 
-int row_conversion_fill(struct row_conversion *c, uint32_t slot, struct slice query, struct err *e)
+const struct conversion_step *row_conversion_origin(const struct row_conversion *c, uint32_t slot)
 {
 	for (size_t i = 0; i < c->steps_n; i++)
 		if (c->steps[i].slot == slot && !c->steps[i].change.from.n)
-			return 0;
+			return &c->steps[i];
+	return NULL;
+}
+
+int row_conversion_fill(struct row_conversion *c, uint32_t slot, struct slice query, struct err *e)
+{
 	int rc = add_step(c, slot, &(struct column_change){.query = query}, e);
+
 	if (!rc)
 		c->steps[c->steps_n - 1].varies =
 			memchr(query.p, '(', query.n); /* as a UUID does */

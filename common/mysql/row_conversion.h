@@ -52,7 +52,9 @@ struct row_conversion {
 /* Add the old columns, and then follow each change in order. */
 int row_conversion_add(struct row_conversion *c, struct slice name, uint32_t format, struct err *e);
 int row_conversion_follow(struct row_conversion *c, const struct table_change *t, struct err *e);
-/* Gives a slot that was added without a value that of this query, such as its default. */
+/* The step that gives an added slot its first value, or NULL. */
+const struct conversion_step *row_conversion_origin(const struct row_conversion *c, uint32_t slot);
+/* Gives an added slot the value of this query, such as its default. ?1 is its value so far. */
 int row_conversion_fill(struct row_conversion *c, uint32_t slot, struct slice query, struct err *e);
 void row_conversion_done(struct row_conversion *c);
 

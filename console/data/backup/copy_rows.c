@@ -446,6 +446,11 @@ int copy_rows_write(struct copy_rows *m, bool *ret_once, struct err *e)
 	}
 	if (rc && e)
 		*e = why;
+	if (rc == ERR_SQL)
+		err_wrap(e,
+			 "%s rows were restored, because the namespace rejects one (-d restores "
+			 "the file in another namespace, where you can correct it)",
+			 *ret_once ? "no" : "not all");
 	for (size_t i = 0; i < m->tables_n && !rc; i++)
 		m->tables[i].is_gone = false;
 	return rc;

@@ -68,8 +68,7 @@ struct copy_rows_table {
 	size_t keys_n;
 	struct texts added; /* only the namespace has them */
 	/* Those of `added` to which ALTER TABLE gave one value in all rows, and these values,
-	 * encoded. Inserted rows get them too. The other added columns get their current default.
-	 */
+	 * encoded. Inserted rows get them too, and the current default of the others. */
 	struct texts filled;
 	struct buf filled_values;
 	struct texts dropped; /* columns that only the file has: their values are left out */

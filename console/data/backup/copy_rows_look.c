@@ -306,6 +306,9 @@ static int pass_row(struct look *l, size_t i, struct err *e)
 		return err_set(e, ERR_REFUSED,
 			       "table %s: only MySQL's dialect can evaluate %s; " ALTER_A_COPY,
 			       l->t->name, l->t->rules->obstacle);
+	if (state == COPY_ROWS_MISSING && l->t->rules && l->t->rules->lacking[0])
+		return err_set(e, ERR_REFUSED, "table %s: %s; " ALTER_A_COPY, l->t->name,
+			       l->t->rules->lacking);
 	return l->take(l->ctx, l->t, state, row_at(l, i), e);
 }
 

@@ -171,17 +171,8 @@ static int read_change(struct copy_rows *m, struct copy_rows_table *t, int64_t v
 	return buf_ok(&t->changes) ? 1 : err_set(e, ERR_NOMEM, "no memory for a table's history");
 }
 
-/* Whether the step gives a column that is still there its first value, and needs no other. */
-static bool adds_constant(const struct copy_rows_table *t, const struct conversion_step *step)
-{
-	const struct conversion_slot *slot = &t->conversion.plan.slots[step->slot];
-
-	return !step->change.from.n && !step->change.inputs.n && slot->format != FORMAT_DROPPED &&
-	       copy_rows_rules_find(&t->added, slot->name) < t->added.n;
-}
-
 /* Converts a row without values. A column that has since been filled by an UPDATE, and then made
- * NOT NULL, is left to its default. */
+ * NOT NULL, is left to its default. One that was computed from other columns cannot be filled. */
 static int fill_added(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	const struct row_conversion *plan = &t->conversion.plan;
@@ -192,11 +183,19 @@ static int fill_added(struct copy_rows *m, struct copy_rows_table *t, struct err
 		return err_set(e, ERR_NOMEM, "no memory for a table's history");
 	int rc = leader_conversion_run(&t->conversion, m->caller, m->o.namespace, cells, 1, 1, e);
 	buf_init(&t->filled_values, SIZE_MAX);
-	for (size_t i = 0; i < plan->steps_n && !rc; i++) {
-		const struct conversion_cell *cell = &cells[plan->steps[i].slot];
-		struct slice name = plan->slots[plan->steps[i].slot].name;
+	for (uint32_t i = 0; i < plan->slots_n && !rc; i++) {
+		const struct conversion_step *origin = row_conversion_origin(plan, i);
+		const struct conversion_cell *cell = &cells[i];
+		struct slice name = plan->slots[i].name;
 		uint32_t column = my_table_column(now, name);
-		if (!adds_constant(t, &plan->steps[i]) || cell->unfit || column == UINT32_MAX ||
+		if (!origin || plan->slots[i].format == FORMAT_DROPPED || column == UINT32_MAX ||
+		    copy_rows_rules_find(&t->added, name) == t->added.n)
+			continue;
+		if (origin->change.inputs.n) {
+			copy_rows_rules_lack_default(t->rules, name);
+			continue;
+		}
+		if (cell->unfit ||
 		    (cell->value.type == VALUE_NULL && now->columns[column].flags & MY_NOT_NULL))
 			continue;
 		value_put(&t->filled_values, &cell->value);

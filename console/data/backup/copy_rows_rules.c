@@ -155,6 +155,13 @@ int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_ro
 	return 0;
 }
 
+void copy_rows_rules_lack_default(struct copy_rows_rules *r, struct slice column)
+{
+	snprintf(r->lacking, sizeof r->lacking,
+		 "only MySQL's dialect can evaluate the default of the new column %.*s",
+		 SHOWN(column));
+}
+
 void copy_rows_rules_check_defaults(const struct copy_rows_table *t,
 				    const struct texts *without_default)
 {
@@ -162,17 +169,17 @@ void copy_rows_rules_check_defaults(const struct copy_rows_table *t,
 
 	for (uint32_t i = 0; i < r->now.columns_n; i++) {
 		const struct my_column *c = &r->now.columns[i];
-		bool needs_default = c->flags & (MY_DEFAULT_IS_SQL | MY_NOT_NULL) &&
-				     !(c->flags & MY_AUTO_INCREMENT) && !c->generated.n &&
-				     copy_rows_rules_find(&t->added, c->name) < t->added.n &&
-				     copy_rows_rules_find(&t->filled, c->name) == t->filled.n;
-		if (needs_default &&
-		    copy_rows_rules_find(without_default, c->name) < without_default->n)
-			snprintf(r->obstacle, sizeof r->obstacle,
-				 "the default of the new column %.*s%s", SHOWN(c->name),
-				 c->flags & MY_DEFAULT_IS_SQL
-					 ? ""
-					 : ", which is NOT NULL without a DEFAULT clause");
+		if (c->flags & MY_AUTO_INCREMENT || c->generated.n ||
+		    copy_rows_rules_find(&t->added, c->name) == t->added.n ||
+		    copy_rows_rules_find(&t->filled, c->name) < t->filled.n ||
+		    copy_rows_rules_find(without_default, c->name) == without_default->n)
+			continue;
+		if (c->flags & MY_DEFAULT_IS_SQL)
+			copy_rows_rules_lack_default(r, c->name);
+		else if (c->flags & MY_NOT_NULL)
+			snprintf(r->lacking, sizeof r->lacking,
+				 "the new column %.*s is NOT NULL and has no default",
+				 SHOWN(c->name));
 	}
 }
 

@@ -19,6 +19,7 @@ struct copy_rows_rules {
 	/* Describes a rule that is newer than the file and that the copy cannot enforce; empty:
 	 * none. */
 	char obstacle[200];
+	char lacking[200]; /* why a new column gets no value in an inserted row; empty: all do */
 	/* Rows are overwritten without the trigger for ON UPDATE CURRENT_TIMESTAMP, which is also
 	 * the one that computes an updated row's generated columns. */
 	bool keeps_timestamps;
@@ -32,6 +33,8 @@ int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_ro
 /* Call it once t->filled is set. without_default: the columns to which SQLite gives no default. */
 void copy_rows_rules_check_defaults(const struct copy_rows_table *t,
 				    const struct texts *without_default);
+/* Notes that the value of this new column would have to be computed by the planner. */
+void copy_rows_rules_lack_default(struct copy_rows_rules *r, struct slice column);
 void copy_rows_rules_free(struct copy_rows_rules *r);
 /* The position of a MySQL name in a list of columns, or t->n. */
 size_t copy_rows_rules_find(const struct texts *t, struct slice name);

@@ -159,7 +159,8 @@ static void tell_notes(const struct into *i)
 		if (t->added.n)
 			fprintf(stderr,
 				"drover restore: table %s has new columns: %s; restored rows get "
-				"their default\n",
+				"their initial values, so repeat any migration that has filled "
+				"them\n",
 				t->name, names);
 		if (!t->is_gone && t->keys_n == 0)
 			fprintf(stderr,

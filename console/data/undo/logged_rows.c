@@ -41,7 +41,8 @@ static bool keeps_identity(const struct undo_table *t, const struct record_table
 					 : t->identity.columns[0] == t->places[logged->columns_n]);
 }
 
-/* Adds the columns that no event explains, and gives those without a value their default. */
+/* Adds the columns that no event explains, and gives those without a value their default. That
+ * includes a column that was added with NULL, and later made NOT NULL. */
 static int add_defaults(struct undo_table *t, uint32_t logged_n, struct err *e)
 {
 	struct row_conversion *plan = &t->conversion.plan;
@@ -57,7 +58,8 @@ static int add_defaults(struct undo_table *t, uint32_t logged_n, struct err *e)
 		    row_conversion_add(plan, slice_str(c->name), FORMAT_UNKNOWN, e))
 			return e->code;
 		t->places[slot] = column;
-		if (row_conversion_fill(plan, slot, slice_str(c->default_query), e))
+		if ((c->not_null || !row_conversion_origin(plan, slot)) &&
+		    row_conversion_fill(plan, slot, slice_str(c->default_query), e))
 			return e->code;
 	}
 	return 0;
@@ -187,6 +189,15 @@ static void note_losses(struct undo_table *t, const struct record *r)
 	}
 }
 
+static void note_new_columns(struct undo_table *t, uint32_t logged_n)
+{
+	const struct undo_key logged = {t->places, logged_n, 0};
+
+	for (uint32_t i = 0; i < t->declared_n; i++)
+		t->columns[i].is_new |=
+			t->columns[i].kind < UNDO_COLUMN_COMPUTED && !key_has(&logged, i);
+}
+
 /* The value of a column that was added may differ each time that it is computed. */
 static void limit_content(struct undo_table *t, uint32_t logged_n)
 {
@@ -246,6 +257,8 @@ int logged_rows_read(struct undo_table *t, const struct change_line *l, struct u
 		return e->code;
 	if (original)
 		note_losses(t, r);
+	if (original && r->kind == RECORD_DELETE)
+		note_new_columns(t, n + 1);
 	for (uint32_t i = 0; i < t->width; i++)
 		t->after[i] = t->written[i].known ? t->written[i] : t->before[i];
 	return buf_ok(&t->dropped) ? 0 : no_memory(e);

@@ -14,7 +14,7 @@ enum undo_reading {
 	UNDO_READ_OLD = 1,    /* use a record's old values, though they are not the whole row */
 	UNDO_READ_VALUES = 2, /* convert all columns; otherwise only those of keys are reliable */
 	/* The change belongs to the transaction that is being undone. A deleted row gets values for
-	 * the columns that were added, and unfit cells, `dropped` and `content` are set. */
+	 * the columns that were added, and `unfit`, `is_new`, `dropped` and `content` are set. */
 	UNDO_READ_ORIGINAL = 4,
 };
 

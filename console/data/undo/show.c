@@ -184,17 +184,35 @@ static int print_counts(struct undo *u, FILE *f, const struct undo_table *t, str
 	return 0;
 }
 
-void undo_show_namesakes(const struct undo *u)
+static void warn_of_namesake(const struct undo_table *t)
+{
+	fputs("drover undo: warning: the transaction's table is now called ", stderr);
+	display_put(stderr, slice_str(t->name), SIZE_MAX);
+	fputs("; rows that were copied to the current ", stderr);
+	display_put(stderr, slice_str(t->logged_name), SIZE_MAX);
+	fputs(" are not undone\n", stderr);
+}
+
+static void warn_of_new_column(const struct undo_table *t, const struct undo_column *c)
+{
+	fputs("drover undo: warning: column ", stderr);
+	display_put(stderr, slice_str(c->name), SIZE_MAX);
+	fputs(" of ", stderr);
+	display_put(stderr, slice_str(t->name), SIZE_MAX);
+	fputs(" is newer than the deleted rows, which get its initial value; repeat any migration "
+	      "that has filled it\n",
+	      stderr);
+}
+
+void undo_show_warnings(const struct undo *u)
 {
 	for (uint32_t i = 0; i < u->tables.n; i++) {
 		const struct undo_table *t = u->tables.all[i];
-		if (!t->has_namesake)
-			continue;
-		fputs("drover undo: warning: the transaction's table is now called ", stderr);
-		display_put(stderr, slice_str(t->name), SIZE_MAX);
-		fputs("; rows that were copied to the current ", stderr);
-		display_put(stderr, slice_str(t->logged_name), SIZE_MAX);
-		fputs(" are not undone\n", stderr);
+		if (t->has_namesake)
+			warn_of_namesake(t);
+		for (uint32_t k = 0; k < t->declared_n; k++)
+			if (t->columns[k].is_new)
+				warn_of_new_column(t, &t->columns[k]);
 	}
 }
 

@@ -10,8 +10,9 @@
 #include "console/data/undo/undo.h"
 
 int undo_show_plan(struct undo *u, FILE *f, struct err *e);
-/* Warns on stderr if another table has taken a changed table's name, as after a rebuild. */
-void undo_show_namesakes(const struct undo *u);
+/* Warns on stderr if another table has taken a changed table's name, as after a rebuild, and
+ * about the columns that deleted rows lack. */
+void undo_show_warnings(const struct undo *u);
 /* On stdout, in the command's format. */
 int undo_show_outcome(struct undo *u, struct err *e);
 /* After a refusal because of a schema change: the commands that restore the data, on stderr. */

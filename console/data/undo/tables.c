@@ -15,8 +15,9 @@ static const char table_query[] =
 	"(SELECT min(x.cid) < 0 FROM pragma_index_list(m.name) i, pragma_index_xinfo(i.name) x "
 	"WHERE i.origin = 'pk') FROM sqlite_schema m WHERE type = 'table' AND name = ?1 "
 	"COLLATE NOCASE";
-static const char columns_query[] = "SELECT name, pk, hidden, type, 'SELECT ' || dflt_value FROM "
-				    "pragma_table_xinfo(?1) ORDER BY cid";
+static const char columns_query[] =
+	"SELECT name, pk, hidden, type, 'SELECT CASE WHEN ?1 IS NULL THEN ' || dflt_value || "
+	"' ELSE ?1 END' FROM pragma_table_xinfo(?1) ORDER BY cid";
 static const char foreign_query[] =
 	"SELECT seq, \"table\", \"from\", coalesce(\"to\", (SELECT name FROM "
 	"pragma_table_xinfo(f.\"table\") WHERE pk = f.seq + 1), '') FROM "
@@ -91,8 +92,11 @@ static bool add_column(struct undo_table *t, struct slice name, struct slice typ
 		       struct value default_query, enum undo_column_kind kind)
 {
 	bool has_default = default_query.type == VALUE_TEXT;
-	const struct undo_column c = {copy_of(name), copy_of(type),
-				      has_default ? copy_of(default_query.s) : NULL, kind};
+	const struct undo_column c = {.name = copy_of(name),
+				      .type = copy_of(type),
+				      .default_query =
+					      has_default ? copy_of(default_query.s) : NULL,
+				      .kind = kind};
 
 	t->columns[t->width++] = c;
 	return c.name && c.type && (c.default_query || !has_default);
@@ -169,6 +173,7 @@ static int read_mysql_columns(struct undo_table *t, struct slice sql, struct err
 		uint32_t column = undo_table_column(t, table.columns[i].name);
 		if (column == UNDO_NO_COLUMN || t->columns[column].kind != UNDO_COLUMN_ORDINARY)
 			continue;
+		t->columns[column].not_null = table.columns[i].flags & MY_NOT_NULL;
 		if (table.columns[i].flags & (MY_STORED | MY_VIRTUAL)) {
 			t->columns[column].kind = UNDO_COLUMN_COMPUTED;
 		} else if (table.columns[i].flags & MY_NOW_ON_UPDATE) {

@@ -21,8 +21,10 @@ enum undo_column_kind {
 
 struct undo_column {
 	char *name, *type;
-	char *default_query; /* NULL: it has no default */
+	char *default_query; /* gives ?1, or the default for NULL. NULL: it has no default */
 	enum undo_column_kind kind;
+	bool not_null; /* known only for a MySQL table */
+	bool is_new;   /* the log has no value for it in a row that the transaction has deleted */
 };
 
 struct undo_key {

@@ -65,7 +65,7 @@ static int undo(struct undo *u)
 	if ((for_people || (n && !cli->yes)) && undo_show_plan(u, for_people ? stdout : stderr, &e))
 		return fail(u, &e);
 	fflush(stdout);
-	undo_show_namesakes(u);
+	undo_show_warnings(u);
 	if (n && !cli_confirm(cli, "\nThis changes %" PRIu64 " row%s of %s.", n, n == 1 ? "" : "s",
 			      u->namespace))
 		return EXIT_REFUSED;

@@ -76,11 +76,13 @@ rows_are 'SELECT * FROM checked' '1:bad:2' 'the row gets the default'
 my "DELETE FROM checked; ALTER TABLE checked ADD CHECK(s REGEXP '^ok');
 	DELETE FROM hashed; ALTER TABLE hashed ADD h VARCHAR(40) DEFAULT (SHA1(id))"
 run_is 1 'a row that violates a new check with a function of MySQL fails the restore' into checked
-like "$err" 'CHECK constraint failed' 'with the reason'
+like "$err" 'no rows were restored.*-d restores.*CHECK constraint failed' 'with the reason'
 run_is 8 'a default that reads the row is refused' into hashed
 like "$err" 'the default of the new column h.* alter the table there' 'with a remedy'
 rows_are 'SELECT id FROM checked UNION ALL SELECT id FROM hashed UNION ALL SELECT 0' 0 'nothing is written'
-my "ALTER TABLE hashed MODIFY h VARCHAR(40) DEFAULT (SHA1('a'))"
+my 'ALTER TABLE hashed ALTER h DROP DEFAULT'
+run_is 8 'also if that default has since been dropped' into hashed
+my "ALTER TABLE hashed DROP h; ALTER TABLE hashed ADD h VARCHAR(40) DEFAULT (SHA1('a'))"
 run_is 0 'a default with a function of MySQL is no obstacle' into hashed
 rows_are 'SELECT LEFT(h, 8) FROM hashed' 86f7e437 'the row gets its value'
 
@@ -98,6 +100,16 @@ rows_are 'SELECT v, g FROM computed' 1:3 'which follows the new expression'
 my 'DELETE FROM later; ALTER TABLE later ADD n INT; ALTER TABLE later MODIFY n INT NOT NULL DEFAULT 5, DROP KEY s'
 run_is 0 'a column was added with NULL, which it no longer accepts' into later
 rows_are 'SELECT DISTINCT n FROM later' 5 'so it gets the current default'
+my "ALTER TABLE later ALTER n DROP DEFAULT; UPDATE later SET s = 'x'"
+run_is 0 'an overwrite needs no default' into later --overwrite --yes
+my 'DELETE FROM later'
+run_is 8 'but a missing row does' into later
+like "$err" 'the new column n is NOT NULL and has no default' 'which is explained'
+
+my 'ALTER TABLE words ADD size INT AS (CHAR_LENGTH(w)) STORED; ALTER TABLE words MODIFY size INT; DELETE FROM words'
+run_is 0 'a new column was generated for a while' into words
+expect_failure 'the history lacks the expression of a generated column' \
+	rows_are 'SELECT DISTINCT size FROM words' 1 'it gets the value that was generated'
 
 # --- tables of format 1, where only MySQL clients are held to such rules ---
 

@@ -8,6 +8,7 @@ import itertools
 import json
 import os
 import random
+import re
 import subprocess
 import sys
 
@@ -166,6 +167,11 @@ def undo(position, *more, status=(0,)):
     return json.loads(said)
 
 
+def undo_warnings(position):
+    return subprocess.run([cluster.drover, "-c", cluster.ini, "undo", position, "-d", WRONG, "--yes"],
+                          capture_output=True, text=True, timeout=240, check=True).stderr
+
+
 def undo_all(h, position):
     """Returns the number of rows. The exit status is 3 if only dropped columns had changed."""
     result = undo(position, status=(0, 3) if h.has_dropped else (0,))
@@ -291,6 +297,21 @@ def no_longer_generated(sql):
           sql("SELECT id, h, n FROM g"), [(2, 0, 2), (3, 6, 3)])
 
 
+def filled_by_a_migration(sql):
+    position = last_write(sql, "CREATE TABLE bf(id INT PRIMARY KEY)", "INSERT INTO bf VALUES(1), (2)",
+                          "DELETE FROM bf WHERE id = 1")
+    for statement in ("ALTER TABLE bf ADD a CHAR(3), ADD b CHAR(3), ADD c INT NOT NULL DEFAULT 1",
+                      "UPDATE bf SET a = 'EUR', b = 'EUR'",
+                      "ALTER TABLE bf MODIFY a CHAR(3) NOT NULL DEFAULT 'USD', ALTER b SET DEFAULT 'USD', "
+                      "ALTER c SET DEFAULT 2"):
+        sql(statement)
+    warnings = undo_warnings(position)
+    check("an undo names the columns that a deleted row lacks",
+          re.findall(r"column (\w+) of bf is newer", warnings), ["a", "b", "c"])
+    check("they get their first default, or the current one if they no longer accept NULL",
+          sql("SELECT * FROM bf WHERE id = 1"), [(1, "USD", None, 1)])
+
+
 def names_that_were_used_before(sql):
     backup = os.path.join(work, "names.db")
     for statement in ("CREATE TABLE r(id INT PRIMARY KEY, ref CHAR(36))", "INSERT INTO r VALUES(1, 'old')",
@@ -316,10 +337,9 @@ def rebuilt_by_hand(sql):
     position = last_write(sql, "CREATE TABLE live(id INT PRIMARY KEY)", "INSERT INTO live VALUES(1)")
     sql("CREATE TABLE copied AS SELECT * FROM live")
     sql("RENAME TABLE live TO kept, copied TO live")
-    done = subprocess.run([cluster.drover, "-c", cluster.ini, "undo", position, "-d", WRONG, "--yes"],
-                          capture_output=True, text=True, timeout=240, check=True)
     check("an undo warns that another table has the name now",
-          "now called kept; rows that were copied to the current live are not undone" in done.stderr, True)
+          "now called kept; rows that were copied to the current live are not undone"
+          in undo_warnings(position), True)
 
 
 def restores_that_alter_table_would_contradict(sessions):
@@ -433,6 +453,7 @@ def main():
     narrowed_integers(sessions[WRONG])
     values_in_between(sessions[WRONG])
     no_longer_generated(sessions[WRONG])
+    filled_by_a_migration(sessions[WRONG])
     names_that_were_used_before(sessions[WRONG])
     rebuilt_by_hand(sessions[WRONG])
     restores_that_alter_table_would_contradict(sessions)
