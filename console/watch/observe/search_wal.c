@@ -320,5 +320,9 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 		add_note(*ret_result,
 			 json_string("An update or delete may name its row only by the number "
 				     "under KEY; search for that to see all changes of the row."));
+	if (strchr(key, '='))
+		add_note(*ret_result,
+			 json_string("Changes from before a column was renamed are found "
+				     "only by its old name."));
 	return 0;
 }

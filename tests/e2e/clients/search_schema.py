@@ -52,6 +52,11 @@ def renames():
     check("and says where the later ones are", result("table:bills", "op:insert")["summary"].splitlines()[1],
           f"shop.bills was renamed at {position}; table:orders finds its later changes, up to any "
           "further rename.")
+    sql("ALTER TABLE orders RENAME COLUMN id TO number")
+    check("a search by a column says that it needs the name of that time, which finds the row",
+          ("only by its old name" in result("table:orders", "key:number=3")["summary"],
+           inserted("table:orders", "key:id=3")), (True, everything[2:]))
+    sql("ALTER TABLE orders RENAME COLUMN number TO id")
     sql("RENAME TABLE orders TO spare, sales TO orders, spare TO sales")
     check("a swap is followed", inserted("table:spare"), everything)
     sql("INSERT INTO sales VALUES(5)")
