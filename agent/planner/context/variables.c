@@ -474,8 +474,10 @@ int variables_copy(struct variables *to, const struct variables *from, struct er
 		const struct variable *one = &from->items[i];
 		if ((rc = keep(to, one->name, one->type, buf_slice(&one->text), e)))
 			break;
-		to->items[i].as = one->as;
-		to->items[i].text_as = one->text_as;
+		/* Not items[i]: a session that a proxy hands over may name a variable twice. */
+		struct variable *copy = find(to, one->name);
+		copy->as = one->as;
+		copy->text_as = one->text_as;
 	}
 	settle(to);
 	return rc;
