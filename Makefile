@@ -31,7 +31,7 @@ DEBS_LINT := clang-format cppcheck shellcheck flake8 golang-go mandoc patch git 
 DEBS_DEB := debhelper
 # The only static archives that the packages of the build do not depend on.
 DEBS_DIST := libunistring-dev libcurl4-gnutls-dev
-DEBS_FUZZ := $(CLANG) libclang-rt-22-dev
+DEBS_FUZZ := $(CLANG) libclang-rt-22-dev llvm-22 # the last has the symbolizer for stack traces
 # Those that figures are compared with: only 'make bench' installs them.
 DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server time haproxy
 DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
