@@ -1,4 +1,5 @@
 """A mistake in a shared table, for an undo or a restore to repair."""
+import contextlib
 import json
 import re
 import time
@@ -13,6 +14,8 @@ ALTERED = Kind("altered during a repair", ("exit 8", "was altered at .* while th
                ("exit 1", r"(no such trigger:|no such column:|no column named) (\w+\.)?x\d+ "))
 # Only right if reshape.py has converted the rows between a restore's write and its last comparison.
 STILL_DIFFERENT = Kind("rows converted during a restore", ("exit 1", r"rows? of \w+ still differ"))
+# Attempts beside schema changes. Each one of an undo reads a longer log, so it could lose to them forever.
+RACES = 2
 
 
 def insert_rows(job, table, cancel_out):
@@ -53,6 +56,16 @@ def run(job, *command):
         raise Failed(error.code, messages[-1]) from None
 
 
+@contextlib.contextmanager
+def without_schema_changes(job, table):
+    with job.world.names.lock(job.database, table):
+        job.world.steady.add(job)
+        try:
+            yield
+        finally:
+            job.world.steady.remove(job)
+
+
 def repair(job, table, rows, *command):
     """Runs the command, which must bring back the rows, and then deletes them."""
     def missing():
@@ -66,11 +79,15 @@ def repair(job, table, rows, *command):
             elif not (ALTERED.matches(error) or RENAMED.matches(error)):
                 raise
             job.tolerate(error)
-            return [f"{command[0]} between two schema changes"]
+            return [f"{command[0]}, after {error}"]
         return []
 
-    job.commit({(job.database, table, row.id): row for row in rows},
-               lambda: job.world.wait_for_work(missing), is_open=lambda error: True)
+    def repeat():
+        if all(missing() for _ in range(RACES)):
+            with without_schema_changes(job, table):
+                job.world.wait_for_work(missing)
+
+    job.commit({(job.database, table, row.id): row for row in rows}, repeat, is_open=lambda error: True)
     where = f"FROM {table} WHERE id BETWEEN {rows[0].id} AND {rows[-1].id}"
     found = job.session.run(f"SELECT {COLUMNS} {where} ORDER BY id").rows
     expect(list(map(to_row, found)), rows, f"the rows after {command[0]}")

@@ -72,6 +72,7 @@ class World(Site):
         self.recent = collections.defaultdict(lambda: collections.deque(maxlen=12))  # by thread
         self.journal = open(self.directory / "journal", "w", buffering=1, errors="backslashreplace")
         self.leader, self.cut_off, self.has_damage = 1, set(), False
+        self.steady = set()  # the jobs for which no schema change may begin
         self.down_until = dict.fromkeys((*VOTERS, REPLICA, FILTERED), 0)
         self.pids = {node: self.pid_of(node) for node in self.down_until}  # of those that should run
 
@@ -106,7 +107,7 @@ class World(Site):
             if len(lacking) < least:
                 least, end = len(lacking), time.monotonic() + PATIENCE_S
             if time.monotonic() > end or self.ended.wait(0.05):
-                raise Wrong(f"no progress for {PATIENCE_S} s. Missing:\n  " + "\n  ".join(lacking[:20]))
+                raise Wrong(f"no progress for {PATIENCE_S} s. Missing: " + "\n  ".join(lacking[:20]))
 
     def report(self):
         lines = [self.tally.summary()]

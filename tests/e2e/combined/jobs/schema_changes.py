@@ -14,6 +14,10 @@ from world import VOTERS
 PAUSE_S = 0.05
 
 
+def may_alter(world):
+    return not world.steady
+
+
 def used_drafts(job):
     return sum(job.world.log_of(node).count("used the prepared change") for node in VOTERS)
 
@@ -25,7 +29,7 @@ def online(job, change):
     return used_drafts(job) > before
 
 
-@operation(errors.TRANSACTION, protocol=THREE, within=UNEXPORTED)
+@operation(errors.TRANSACTION, protocol=THREE, within=UNEXPORTED, when=may_alter)
 def index_of_sqlite_table(job):
     """A MySQL client uses the child table: a rename would change its index's name (known_faults.t)."""
     table, draft = CHILD[ITEMS] if job.session.is_mysql else ITEMS, Draft(job)
@@ -37,7 +41,7 @@ def index_of_sqlite_table(job):
                          ["(account * 2)"] * (not job.session.is_mysql))
 
 
-@operation(errors.WRITE, protocol=[TEXT])
+@operation(errors.WRITE, protocol=[TEXT], when=may_alter)
 def index_of_mysql_table(job):
     return replace_index(job, ENTRIES, ["amount", "note(9), account", "amount DESC, note"] +
                          ["(account * 2)"] * (job.database != EXPORTED))
@@ -60,19 +64,19 @@ def replace_column(job, table, definitions):
                 f"ALTER TABLE {table} ADD COLUMN {quote(name)} {job.rng.choice(definitions)}")
 
 
-@operation(errors.WRITE, protocol=[TEXT])
+@operation(errors.WRITE, protocol=[TEXT], when=may_alter)
 def column_of_mysql_table(job):
     return online(job, lambda: replace_column(job, job.rng.choice([ENTRIES, CHILD[ENTRIES]]), [
         "INT NOT NULL DEFAULT 7", "VARCHAR(30) DEFAULT '/*my1 é' AFTER id", "BIGINT AS (account + 1) STORED",
         "DATETIME(3) DEFAULT CURRENT_TIMESTAMP(3)", "DECIMAL(30,5) DEFAULT -1.5 AFTER amount"]))
 
 
-@operation(errors.WRITE, protocol=(HTTP, NATIVE), within=UNEXPORTED)
+@operation(errors.WRITE, protocol=(HTTP, NATIVE), within=UNEXPORTED, when=may_alter)
 def column_of_sqlite_table(job):
     return online(job, lambda: replace_column(job, ITEMS, ["INT DEFAULT 7", "TEXT DEFAULT 'é'", "REAL"]))
 
 
-@operation(errors.WRITE, protocol=[TEXT], table=(ENTRIES, "accounts"))
+@operation(errors.WRITE, protocol=[TEXT], table=(ENTRIES, "accounts"), when=may_alter)
 def retype(job, table):
     column = "note" if table == ENTRIES else "name"
     length = job.rng.randint(200, 250)
