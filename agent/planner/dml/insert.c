@@ -268,7 +268,7 @@ void plan_insert(struct emit *m, const struct ast *x)
 	m->lax = stored_lax(m, x);
 	m->alone =
 		!(x->flags & AST_F_IGNORE) && (set || (rows && rows->first && !rows->first->next));
-	m->d->counts = !t->is_virtual; /* the store would count the rows of its shadow tables */
+	m->d->counts = true;
 	insert_select_named(m, &in, ast_find_query(x));
 	in.live = live_inserts(m, t, x);
 	in.each_row = in.live || (c && each_row_may(m, t, x) && each_row_inserts(m, c, &in));

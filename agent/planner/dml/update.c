@@ -118,7 +118,7 @@ static const struct catalog_table *begin(struct emit *m, const struct ast *x)
 	}
 	m->lax = stored_lax(m, x);
 	m->d->ids = IDS_NONE;
-	m->d->counts = !t->is_virtual; /* as in insert.c */
+	m->d->counts = true;
 	return t;
 }
 

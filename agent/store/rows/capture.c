@@ -413,6 +413,14 @@ static struct schema_table *find_table(struct capture *k, const char *name)
 	return t;
 }
 
+static bool is_shadow(struct capture *k, struct schema_table *t)
+{
+	if (!k->schema->virtual_tables || k->failed)
+		return false;
+	k->failed = relations_load(k->schema, t, &k->err);
+	return !k->failed && t->relations->shadow;
+}
+
 static void put_change(struct capture *k, sqlite3 *db, struct schema_table *t, int op,
 		       int64_t rowid, int64_t new_rowid)
 {
@@ -435,7 +443,8 @@ static void put_change(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		put_delete(k, db, t, rowid);
 		break;
 	}
-	tally_row(&k->tally, db, op, new_rowid, same);
+	if (!is_shadow(k, t))
+		tally_row(&k->tally, db, op, new_rowid, same);
 	watch_size(k, t->name);
 }
 

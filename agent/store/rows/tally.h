@@ -7,7 +7,8 @@
 
 #include <sqlite3.h>
 
-/* From the preupdate hook. `same`: an UPDATE that leaves the row as it was. */
+/* From the preupdate hook, but not for the shadow tables of a virtual table, whose changes SQLite
+ * reports as if they were the statement's own. `same`: an UPDATE that leaves the row as it was. */
 void tally_row(struct sql_effects *t, sqlite3 *db, int op, int64_t rowid, bool same);
 
 /* `flags`: SQL_COUNT_… of the request. `inserts`: it is an INSERT or REPLACE. */

@@ -284,6 +284,22 @@ static int write_once(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
+/* The hook does not see the rows of a virtual table, so they are taken from SQLite's count. */
+static int tally_virtual_rows(struct capture *k, const struct statement *st, int64_t changes,
+			      struct err *e)
+{
+	struct schema *s = k->schema;
+
+	if (!s->virtual_tables || !changes || tally_changes(&k->tally, false, SQL_COUNT_FOUND))
+		return 0;
+	if (schema_load_objects(s, e))
+		return e->code;
+	for (const struct schema_object *o = s->objects; o < s->objects + s->objects_n; o++)
+		if (!o->root && statement_tables_include(&st->changes, 0, o->table))
+			*(st->is_insert ? &k->tally.inserted : &k->tally.changed) = changes;
+	return 0;
+}
+
 int run_write_step(struct run *run, struct statement *st, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
@@ -292,6 +308,8 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 
 	k->mode = CAPTURE_OFF;
 	if (flags & SQL_COUNT_CHANGED) {
+		if (!code)
+			code = tally_virtual_rows(k, st, run->changed, e);
 		run->changed = tally_changes(&k->tally, st->is_insert, flags);
 		run->inserted = legacy_done_pack(&k->tally, run->inserted, flags);
 		warned_tally(k->tally.inserted, k->tally.changed, k->tally.same);

@@ -20,4 +20,12 @@ must_on_cluster 'INSERT INTO plain(n) VALUES(7), (8) RETURNING n; SELECT LAST_IN
 is "${said//$'\n'/ }" '7 8 1 8 8' "RETURNING sets it in a table of SQLite's too"
 must_on_cluster "INSERT INTO words VALUES('a'), ('b'); SELECT ROW_COUNT(); UPDATE words SET word = 'c'; SELECT ROW_COUNT()" main
 is "${said//$'\n'/ }" '2 2' "a write to a virtual table counts its own rows, not those of its shadow tables"
+must_on_cluster "UPDATE words JOIN plain ON n = 7 SET word = 'z'; SELECT ROW_COUNT();
+	DELETE words FROM words JOIN plain ON n = 7; SELECT ROW_COUNT()" main
+is "${said//$'\n'/ }" '2 2' 'also in a join'
+must_write "CREATE TRIGGER added AFTER INSERT ON plain BEGIN INSERT INTO words VALUES(new.n); END;
+	CREATE TRIGGER changed AFTER UPDATE ON plain BEGIN INSERT INTO words VALUES(new.n); END"
+must_on_cluster 'INSERT INTO plain(n) VALUES(1), (2); SELECT ROW_COUNT(), LAST_INSERT_ID();
+	UPDATE plain SET n = 7; SELECT ROW_COUNT()' main
+is "${said//[$'\t\n']/ }" '2 2 2' 'nor does a trigger that writes to it add any'
 finish
