@@ -87,6 +87,23 @@ static int change_slot(struct row_conversion *c, uint32_t i, const struct column
 	return change->query.n ? add_step(c, i, change, e) : 0;
 }
 
+/* Adds the generated columns that become ordinary ones, unless the rows have their values. */
+static int add_generated(struct row_conversion *c, struct rd columns, struct err *e)
+{
+	for (struct column_change change; column_change_next(&columns, &change);) {
+		uint32_t had = slot_to_change(c, change.to), added = c->slots_n;
+		if (had != NO_SLOT && !c->slots[had].discarded)
+			continue;
+		if (row_conversion_add(c, change.to, change.to_format, e) ||
+		    add_step(c, added, &change, e))
+			return e->code;
+		c->steps[c->steps_n - 1].generates = true;
+		if (had != NO_SLOT)
+			c->slots[had].heir = added;
+	}
+	return 0;
+}
+
 /* All columns change at once, so their slots are found before any gets its new name. */
 static int change_old_columns(struct row_conversion *c, struct rd columns, struct err *e)
 {
@@ -110,8 +127,10 @@ static int change_old_columns(struct row_conversion *c, struct rd columns, struc
 int row_conversion_follow(struct row_conversion *c, const struct table_change *t, struct err *e)
 {
 	struct column_change change;
-	int rc = change_old_columns(c, t->columns, e);
+	int rc = add_generated(c, rd_of(t->generated), e);
 
+	if (!rc)
+		rc = change_old_columns(c, t->columns, e);
 	c->renumbers |= t->renumbers;
 	for (struct rd r = t->columns; !rc && column_change_next(&r, &change);) {
 		if (change.from.n)
@@ -146,6 +165,17 @@ int row_conversion_fill(struct row_conversion *c, uint32_t slot, struct slice qu
 	return rc;
 }
 
+static bool lacks_input(const struct conversion_step *x, const struct conversion_cell *row)
+{
+	struct rd names = rd_of(x->change.inputs);
+
+	for (const uint32_t *slot = x->inputs; slot < x->inputs + x->inputs_n; slot++)
+		if (rd_bytes(&names).n &&
+		    (*slot == NO_SLOT || !row[*slot].known || row[*slot].unfit))
+			return true;
+	return false;
+}
+
 static int run_step(const struct row_conversion *c, const struct conversion_step *x,
 		    struct conversion_cell *rows, size_t rows_n, conversion_evaluate *evaluate,
 		    void *ctx, struct err *e)
@@ -157,6 +187,7 @@ static int run_step(const struct row_conversion *c, const struct conversion_step
 
 	for (size_t i = 0; !rc && i < rows_n; i++) {
 		struct conversion_cell *row = rows + i * c->slots_n;
+		row[x->slot].unfit |= x->generates && lacks_input(x, row);
 		if (row[x->slot].unfit || (x->change.from.n && !row[x->slot].known))
 			continue;
 		for (uint32_t k = 0; k < x->inputs_n; k++)

@@ -23,6 +23,7 @@ struct conversion_slot {
 	 * expects another format, which means that the history is incomplete. */
 	uint32_t format;
 	bool discarded; /* it was dropped, but had no value of a client's: it was generated */
+	uint32_t heir;	/* if discarded: the slot of the ordinary column that it has become; or 0 */
 	bool is_rowid;	/* set by the caller: a new column with its name only hides it */
 	bool skipped;	/* set by the caller: its cells need no conversion at the moment */
 };
@@ -32,6 +33,7 @@ struct conversion_step {
 	struct column_change change;
 	uint32_t *inputs, inputs_n; /* the slots that are its query's parameters */
 	bool varies;		    /* equal inputs may have different results */
+	bool generates; /* from table_change.generated: a row that lacks an input is unfit */
 };
 
 struct conversion_cell {

@@ -4,6 +4,8 @@
 
 static_assert(MY_BIT == 7 && MY_GEOMETRY == 31, "stored formats include enum my_base");
 
+enum { RENUMBERS = 1, HAS_GENERATED = 2 };
+
 uint32_t column_format_of(struct my_type t)
 {
 	uint32_t scale = t.base == MY_DECIMAL || my_type_moment(t) ? t.scale : 0;
@@ -18,10 +20,12 @@ uint32_t column_format_of(struct my_type t)
 	return FORMAT_MYSQL + t.base + (scale << 8) + (length << 16);
 }
 
-void table_change_begin(struct buf *b, bool renumbers, struct slice new_name)
+void table_change_begin(struct buf *b, const struct table_change *t)
 {
-	wire_u8(b, renumbers);
-	wire_bytes(b, new_name);
+	wire_u8(b, (t->renumbers ? RENUMBERS : 0) | (t->generated.n ? HAS_GENERATED : 0));
+	wire_bytes(b, t->new_name);
+	if (t->generated.n)
+		wire_bytes(b, t->generated);
 }
 
 void column_change_put(struct buf *b, const struct column_change *c)
@@ -37,9 +41,12 @@ void column_change_put(struct buf *b, const struct column_change *c)
 struct table_change table_change_of(struct slice encoded)
 {
 	struct table_change t = {.columns = rd_of(encoded)};
+	uint8_t flags = rd_u8(&t.columns);
 
-	t.renumbers = rd_u8(&t.columns);
+	t.renumbers = flags & RENUMBERS;
 	t.new_name = rd_bytes(&t.columns);
+	if (flags & HAS_GENERATED)
+		t.generated = rd_bytes(&t.columns);
 	return t;
 }
 

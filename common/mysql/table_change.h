@@ -1,9 +1,9 @@
 /* What a schema change has done to the names and values of one table. Rows that were written
  * offline before it are changed in the same way (agent/store/merge/schema_log.h).
  *
- * The encoding is a u8 `renumbers`, the byte string `new_name`, and then the fields of each column
- * that has changed, as byte strings and varints. All columns change at once, so they may swap
- * names.
+ * The encoding is a u8 with the flags 1 (`renumbers`) and 2, the byte string `new_name`, with flag
+ * 2 the byte string `generated`, and then the fields of each column that has changed, as byte
+ * strings and varints. All columns change at once, so they may swap names.
  *
  * Threads: pure.
  */
@@ -42,11 +42,15 @@ struct column_change {
 struct table_change {
 	bool renumbers;	       /* rows may have other rowids */
 	struct slice new_name; /* empty: not renamed. A rename has no other changes. */
+	/* From feature level 5: the generated columns that become ordinary ones, each encoded like
+	 * an added column, but with the names from before the change. Their queries compute the
+	 * values that they keep. An input that is not needed has an empty name. */
+	struct slice generated;
 	struct rd columns;
 };
 
-/* Append the columns after it. */
-void table_change_begin(struct buf *b, bool renumbers, struct slice new_name);
+/* Writes all but the columns. Append those after it. */
+void table_change_begin(struct buf *b, const struct table_change *t);
 void column_change_put(struct buf *b, const struct column_change *c);
 
 /* The results point into the input. */

@@ -102,8 +102,9 @@ void table_events_add_statement(struct table_events_maker *m, struct slice sql)
 	bool adds = s.verb == VERB_ADD_COLUMN;
 	const struct column_change column = {.from = slice_str(adds ? "" : s.object),
 					     .to = slice_str(adds ? s.object : s.new_name)};
+	const struct slice new_name = slice_str(kind == TABLE_RENAMED ? s.new_name : "");
 	buf_init(&change, SIZE_MAX);
-	table_change_begin(&change, false, slice_str(kind == TABLE_RENAMED ? s.new_name : ""));
+	table_change_begin(&change, &(struct table_change){.new_name = new_name});
 	if (kind == TABLE_ALTERED)
 		column_change_put(&change, &column);
 	put(m, kind, slice_str(s.table), buf_slice(&change));

@@ -18,12 +18,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct buf encoded;
 
 	buf_init(&encoded, SIZE_MAX);
-	table_change_begin(&encoded, first.renumbers, first.new_name);
+	table_change_begin(&encoded, &first);
 	for (struct rd columns = first.columns; column_change_next(&columns, &a);)
 		column_change_put(&encoded, &a);
 
 	struct table_change second = table_change_of(buf_slice(&encoded));
 	assert(second.renumbers == first.renumbers && slice_eq(second.new_name, first.new_name));
+	assert(slice_eq(second.generated, first.generated));
 	while (column_change_next(&first.columns, &a)) {
 		bool read = column_change_next(&second.columns, &b);
 		assert(read && same(&a, &b));

@@ -1,7 +1,8 @@
-/* Describes an ALTER TABLE for the rows that replicas have queued before it. */
+/* Describes an ALTER TABLE, so that older rows can be converted (common/mysql/row_conversion.h). */
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/insert.h"
+#include "agent/planner/rules/rules.h"
 #include "common/mysql/table_change.h"
 #include "common/mysql/temporary.h"
 #include "common/mysql/zone_notes.h"
@@ -84,6 +85,64 @@ static void describe_new(struct emit *m, const struct alteration *a, uint32_t i,
 	column_change_put(m->out, &c);
 }
 
+/* Like name_inputs(), but names only the ordinary columns that generated column g reads, directly
+ * or through earlier generated ones. */
+static struct slice name_needed_inputs(struct emit *m, const struct my_table *t, uint32_t g)
+{
+	bool *needed = emit_memory(m, t->columns_n);
+	size_t at = m->out->len;
+	unsigned modes = m->modes;
+
+	if (!needed)
+		return slice_str("");
+	m->modes = 0; /* as in rules_put() */
+	needed[g] = true;
+	for (uint32_t k = g + 1; k-- > 0;) {
+		struct slice text = t->columns[k].generated, sql;
+		const struct ast *x =
+			needed[k] && text.p ? define_parse_expression(m, text, &sql) : NULL;
+		for (uint32_t i = 0; x && i < t->columns_n; i++)
+			needed[i] |= scope_uses_name(x, t->columns[i].name);
+	}
+	m->modes = modes;
+	for (const struct my_column *c = t->columns; c < t->columns + t->columns_n; c++)
+		wire_bytes(m->out, *needed++ && !c->generated.p ? c->name : slice_str(""));
+	return emit_take(m, at);
+}
+
+static void describe_generated(struct emit *m, const struct my_table *was, uint32_t old)
+{
+	struct column_change c = {
+		.to = was->columns[old].name, .to_format = FORMAT_UNCONVERTED, .query = DISCARD};
+	struct rule_program p = {.m = m};
+	size_t at = m->out->len;
+
+	/* In a table of format 1, SQLite has computed the values, so rows without one are unfit. */
+	if (!was->legacy && changed_init(m, &p.row, was, was->name)) {
+		name_inputs(m, was, &p.row);
+		rules_expand(&p);
+		emit_put(m, "SELECT ");
+		emit_slice(m, p.row.columns[old].as);
+		zone_notes_add(emit_take(m, at), m->out);
+		c.query = emit_take(m, at);
+		c.inputs = name_needed_inputs(m, was, old);
+		c.to_format = format_of(&was->columns[old]);
+	}
+	column_change_put(m->out, &c);
+}
+
+/* For table_change.generated. */
+static struct slice describe_no_longer_generated(struct emit *m, const struct alteration *a)
+{
+	size_t at = m->out->len;
+
+	for (uint32_t i = 0; i < a->now.columns_n; i++)
+		if (a->from[i] != UINT32_MAX && a->was->columns[a->from[i]].generated.p &&
+		    !a->now.columns[i].generated.p)
+			describe_generated(m, a->was, a->from[i]);
+	return emit_take(m, at);
+}
+
 static bool renumbers(const struct alteration *a)
 {
 	uint32_t key = define_rowid(&a->now);
@@ -99,8 +158,11 @@ void alter_describe(struct emit *m, const struct alteration *a, bool copies)
 	if (!emit_ok(m) || !m->d->descriptors_n || !m->c->session->applications ||
 	    temporary_is(a->was->name))
 		return;
+	struct table_change change = {.renumbers = renumbers(a)};
+	if (m->c->session->variables->defaults.corrected) /* feature level 5 */
+		change.generated = describe_no_longer_generated(m, a);
 	wire_bytes(m->out, a->was->name);
-	table_change_begin(m->out, renumbers(a), slice_str(""));
+	table_change_begin(m->out, &change);
 	for (uint32_t i = 0; i < a->was->columns_n; i++)
 		describe_old(m, a, i, copies);
 	for (int late = 0; late < 2; late++)

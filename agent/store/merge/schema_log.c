@@ -23,7 +23,7 @@ static bool matters(struct table_change change)
 	while (column_change_next(&change.columns, &c))
 		if (c.from.n || c.query.n)
 			return true;
-	return change.renumbers || change.new_name.n;
+	return change.renumbers || change.new_name.n || change.generated.n;
 }
 
 int schema_log_add(struct run *run, const struct table_event *event, struct err *e)

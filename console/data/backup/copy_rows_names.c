@@ -171,8 +171,18 @@ static int read_change(struct copy_rows *m, struct copy_rows_table *t, int64_t v
 	return buf_ok(&t->changes) ? 1 : err_set(e, ERR_NOMEM, "no memory for a table's history");
 }
 
+/* Whether the column is a unique key, and its default may give each row another value. */
+static bool needs_own_value(const struct my_table *t, uint32_t column)
+{
+	for (const struct my_key *k = t->keys; k < t->keys + t->keys_n; k++)
+		if (my_key_is_unique(k) && k->parts_n == 1 && k->parts[0].column == column)
+			return t->columns[column].flags & MY_DEFAULT_IS_SQL;
+	return false;
+}
+
 /* Converts a row without values. A column that has since been filled by an UPDATE, and then made
- * NOT NULL, is left to its default. One that was computed from other columns cannot be filled. */
+ * NOT NULL or unique, is left to its default. One that was computed from other columns cannot be
+ * filled. */
 static int fill_added(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	const struct row_conversion *plan = &t->conversion.plan;
@@ -191,11 +201,11 @@ static int fill_added(struct copy_rows *m, struct copy_rows_table *t, struct err
 		if (!origin || plan->slots[i].format == FORMAT_DROPPED || column == UINT32_MAX ||
 		    copy_rows_rules_find(&t->added, name) == t->added.n)
 			continue;
-		if (origin->change.inputs.n) {
+		if (origin->generates)
+			copy_rows_rules_lack_generated(t->rules, name);
+		else if (origin->change.inputs.n)
 			copy_rows_rules_lack_default(t->rules, name);
-			continue;
-		}
-		if (cell->unfit ||
+		if (origin->change.inputs.n || cell->unfit || needs_own_value(now, column) ||
 		    (cell->value.type == VALUE_NULL && now->columns[column].flags & MY_NOT_NULL))
 			continue;
 		value_put(&t->filled_values, &cell->value);

@@ -162,6 +162,13 @@ void copy_rows_rules_lack_default(struct copy_rows_rules *r, struct slice column
 		 SHOWN(column));
 }
 
+void copy_rows_rules_lack_generated(struct copy_rows_rules *r, struct slice column)
+{
+	snprintf(r->lacking, sizeof r->lacking,
+		 "the new column %.*s was generated, and no longer has its expression",
+		 SHOWN(column));
+}
+
 void copy_rows_rules_check_defaults(const struct copy_rows_table *t,
 				    const struct texts *without_default)
 {

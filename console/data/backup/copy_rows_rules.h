@@ -35,6 +35,8 @@ void copy_rows_rules_check_defaults(const struct copy_rows_table *t,
 				    const struct texts *without_default);
 /* Notes that the value of this new column would have to be computed by the planner. */
 void copy_rows_rules_lack_default(struct copy_rows_rules *r, struct slice column);
+/* The same for one that was a generated column for a while. */
+void copy_rows_rules_lack_generated(struct copy_rows_rules *r, struct slice column);
 void copy_rows_rules_free(struct copy_rows_rules *r);
 /* The position of a MySQL name in a list of columns, or t->n. */
 size_t copy_rows_rules_find(const struct texts *t, struct slice name);

@@ -65,22 +65,6 @@ static int add_defaults(struct undo_table *t, uint32_t logged_n, struct err *e)
 	return 0;
 }
 
-/* If a generated column has lost its logged values and is ordinary now, nothing computes them. */
-static void place_discarded(struct undo_table *t, uint32_t logged_n)
-{
-	struct row_conversion *plan = &t->conversion.plan;
-	const struct undo_key placed = {t->places, plan->slots_n, 0};
-
-	for (uint32_t i = 0; i < logged_n; i++) {
-		uint32_t column = undo_table_column(t, plan->slots[i].name);
-		if (plan->slots[i].discarded && column < t->declared_n &&
-		    t->columns[column].kind < UNDO_COLUMN_COMPUTED && !key_has(&placed, column)) {
-			plan->slots[i].format = FORMAT_UNCONVERTED;
-			t->places[i] = column;
-		}
-	}
-}
-
 /* The rowid's slot follows those of the columns. */
 static int make_conversion(struct undo_table *t, struct undo_walk walk, struct err *e)
 {
@@ -108,7 +92,6 @@ static int make_conversion(struct undo_table *t, struct undo_walk walk, struct e
 		bool exists = plan->slots[i].format != FORMAT_DROPPED && column < t->declared_n;
 		t->places[i] = exists ? column : UNDO_NO_COLUMN;
 	}
-	place_discarded(t, logged.columns_n);
 	return add_defaults(t, logged.columns_n + 1, e);
 }
 
@@ -182,10 +165,13 @@ static void note_losses(struct undo_table *t, const struct record *r)
 		const struct conversion_slot *slot = &t->conversion.plan.slots[i];
 		if (r->kind == RECORD_UPDATE && !cell_at(t, WRITTEN, i)->known)
 			continue;
+		/* An update lacks the other cells from which a generated value is computed. */
+		bool is_lost = slot->heir && r->kind == RECORD_UPDATE;
+		uint32_t column = t->places[is_lost ? slot->heir : i];
 		if (slot->format == FORMAT_DROPPED && !slot->discarded && i <= r->table->columns_n)
 			note_dropped(t, slot->name);
-		else if (cell_at(t, BEFORE, i)->unfit && t->places[i] != UNDO_NO_COLUMN)
-			t->before[t->places[i]].unfit = true;
+		else if ((is_lost || cell_at(t, BEFORE, i)->unfit) && column != UNDO_NO_COLUMN)
+			t->before[column].unfit = true;
 	}
 }
 

@@ -107,9 +107,12 @@ run_is 8 'but a missing row does' into later
 like "$err" 'the new column n is NOT NULL and has no default' 'which is explained'
 
 my 'ALTER TABLE words ADD size INT AS (CHAR_LENGTH(w)) STORED; ALTER TABLE words MODIFY size INT; DELETE FROM words'
-run_is 0 'a new column was generated for a while' into words
-expect_failure 'the history lacks the expression of a generated column' \
-	rows_are 'SELECT DISTINCT size FROM words' 1 'it gets the value that was generated'
+run_is 8 'a new column that was generated for a while is refused' into words
+like "$err" 'the new column size was generated.* alter the table there' 'with a remedy'
+my "ALTER TABLE words DROP size; ALTER TABLE words ADD token CHAR(36) NOT NULL;
+	ALTER TABLE words MODIFY token CHAR(36) NOT NULL DEFAULT (UUID()) UNIQUE"
+run_is 0 'a new column has become unique' into words
+rows_are 'SELECT LENGTH(token) FROM words' '36 36' 'so the rows get its default, not the value that it was added with'
 
 # --- tables of format 1, where only MySQL clients are held to such rules ---
 

@@ -139,6 +139,8 @@ ALTERS = [
     ("a INT, b INT", "1, NULL", "@ DROP b, ADD b INT DEFAULT 3"),
     ("a INT", "1", "@ RENAME TO away, CHANGE a z DECIMAL(30,1); ALTER TABLE away RENAME TO a11"),
     ("a INT", "1", "@ ADD t DATETIME(6) DEFAULT NOW(6)"),
+    ("a INT", "1", "@ ADD g INT AS (a * 3) STORED; @ MODIFY g INT, CHANGE a z DECIMAL(30,1)"),
+    ("a INT, g INT AS (a + 1) STORED", "1", "@ MODIFY a BIGINT; @ CHANGE g h CHAR(3)"),
 ]
 
 

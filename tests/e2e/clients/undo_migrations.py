@@ -293,8 +293,28 @@ def no_longer_generated(sql):
     sql("ALTER TABLE g MODIFY v DECIMAL(9,2)")
     sql("ALTER TABLE g CHANGE g h INT")
     undo(position, status=(3,))
-    check("rows are left alone if nothing computes their old generated value",
-          sql("SELECT id, h, n FROM g"), [(2, 0, 2), (3, 6, 3)])
+    check("a deleted row gets the value that was generated, and an update of it is left alone",
+          sql("SELECT id, h, n FROM g"), [(1, 2, 1), (2, 0, 2), (3, 6, 3)])
+
+
+def generated_for_a_while(sql):
+    for name, changes, status, rows in (
+            ("the value that was generated", [
+                "ADD a INT AS (v * 2), ADD t CHAR(9) AS (CONCAT(a, SHA1(v) > '')) STORED",
+                "CHANGE t u DECIMAL(5,1), DROP a, DROP v, RENAME COLUMN id TO v"], 0, [(1, 61), (2, 81)]),
+            ("that of the last expression", [
+                "ADD u INT AS (v * 2) STORED", "MODIFY u INT AS (v * 3) STORED", "MODIFY u INT",
+                "MODIFY u BIGINT, DROP v"], 0, [(1, 9), (2, 12)]),
+            ("no value that was generated from an unknown one", [
+                "ADD r CHAR(36) DEFAULT (UUID())", "ADD u INT AS (LENGTH(r)) STORED",
+                "MODIFY u INT, DROP r, DROP v"], 3, [(2, 36)])):
+        position = last_write(sql, "CREATE TABLE gw(id INT PRIMARY KEY, v INT)",
+                              "INSERT INTO gw VALUES(1, 3), (2, 4)", "DELETE FROM gw WHERE id = 1")
+        for change in changes:
+            sql(f"ALTER TABLE gw {change}")
+        undo(position, status=(status,))
+        check(f"a deleted row gets {name}", sql("SELECT * FROM gw ORDER BY 1"), rows)
+        sql("DROP TABLE gw")
 
 
 def filled_by_a_migration(sql):
@@ -453,6 +473,7 @@ def main():
     narrowed_integers(sessions[WRONG])
     values_in_between(sessions[WRONG])
     no_longer_generated(sessions[WRONG])
+    generated_for_a_while(sessions[WRONG])
     filled_by_a_migration(sessions[WRONG])
     names_that_were_used_before(sessions[WRONG])
     rebuilt_by_hand(sessions[WRONG])
