@@ -98,8 +98,10 @@ static int add_generated(struct row_conversion *c, struct rd columns, struct err
 		    add_step(c, added, &change, e))
 			return e->code;
 		c->steps[c->steps_n - 1].generates = true;
-		if (had != NO_SLOT)
-			c->slots[had].heir = added;
+		/* The discarded slot may itself be the heir of earlier ones. */
+		for (uint32_t i = 0; had != NO_SLOT && i < added; i++)
+			if (i == had || (c->slots[i].heir && c->slots[i].heir == had))
+				c->slots[i].heir = added;
 	}
 	return 0;
 }

@@ -148,6 +148,8 @@ static uint32_t format_of(const struct adapting *a, uint32_t i)
 {
 	uint32_t format = a->plan.slots[i].format, failed = a->columns[i].failed_format;
 
+	if (i >= a->queued_n && !cell_at(a, AFTER, i)->known && cell_at(a, AFTER, i)->unfit)
+		failed = FORMAT_UNCONVERTED;
 	return failed && format != FORMAT_DROPPED ? failed : format;
 }
 
@@ -158,9 +160,11 @@ static bool is_kept(const struct adapting *a, uint32_t i)
 
 	if (i >= a->queued_n)
 		return a->converts && !a->has[BEFORE] && slot->format != FORMAT_DROPPED;
+	/* Nothing computes a discarded value for an update once its column is an ordinary one. */
+	bool is_computed = slot->discarded && !(slot->heir && a->has[BEFORE]);
 	return slot->format != FORMAT_DROPPED || !a->converts ||
 	       (a->columns[i].is_key && a->has[BEFORE]) ||
-	       (a->has[AFTER] && !slot->discarded &&
+	       (a->has[AFTER] && !is_computed &&
 		!value_eq(&cell_at(a, BEFORE, i)->value, &cell_at(a, AFTER, i)->value));
 }
 

@@ -360,7 +360,7 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	    (code = m->corrections ? corrections_take(m, s, change, e)
 				   : target_take(s, change, e)) ||
 	    (code = target_check_key(s, change, m->retries, e)) ||
-	    (code = target_check_formats(s, m->retries, e)) ||
+	    (code = target_check_formats(s, change, m->retries, e)) ||
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;
 	if (change->operation != ROW_INSERT) {

@@ -112,7 +112,8 @@ int target_load_links(struct targets *all, struct target *s, struct err *e);
 int target_take(struct target *s, const struct row_change *change, struct err *e);
 /* Call it after target_take(). ERR_UNSUPPORTED: the change needs a value that is not in its
  * column's format. A retry takes an unconverted value if the column has that format again. */
-int target_check_formats(const struct target *s, bool retries, struct err *e);
+int target_check_formats(const struct target *s, const struct row_change *change, bool retries,
+			 struct err *e);
 /* Likewise. ERR_UNSUPPORTED: the primary key has changed, and might find another row. */
 int target_check_key(const struct target *s, const struct row_change *change, bool retries,
 		     struct err *e);

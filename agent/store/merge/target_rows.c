@@ -80,7 +80,8 @@ int target_check_key(const struct target *s, const struct row_change *change, bo
 		       s->name);
 }
 
-int target_check_formats(const struct target *s, bool retries, struct err *e)
+int target_check_formats(const struct target *s, const struct row_change *change, bool retries,
+			 struct err *e)
 {
 	for (uint32_t i = 0; i < s->columns_n; i++) {
 		const struct target_column *c = &s->columns[i];
@@ -88,7 +89,10 @@ int target_check_formats(const struct target *s, bool retries, struct err *e)
 		    column_formats_match(c->taken_format, c->format) ||
 		    (retries && c->taken_format == (c->format | FORMAT_UNCONVERTED)))
 			continue;
-		if (target_is_key(s, i) || !value_eq(&s->before[i], &s->after[i]))
+		/* An added column whose value could not be computed has no format. */
+		bool lacks =
+			change->operation == ROW_INSERT && c->taken_format == FORMAT_UNCONVERTED;
+		if (lacks || target_is_key(s, i) || !value_eq(&s->before[i], &s->after[i]))
 			return err_set(e, ERR_UNSUPPORTED,
 				       "%s.%s has another type now, and %s; give it with RETRY "
 				       "CONFLICT ... SET",

@@ -140,7 +140,7 @@ ALTERS = [
     ("a INT", "1", "@ RENAME TO away, CHANGE a z DECIMAL(30,1); ALTER TABLE away RENAME TO a11"),
     ("a INT", "1", "@ ADD t DATETIME(6) DEFAULT NOW(6)"),
     ("a INT", "1", "@ ADD g INT AS (a * 3) STORED; @ MODIFY g INT, CHANGE a z DECIMAL(30,1)"),
-    ("a INT, g INT AS (a + 1) STORED", "1", "@ MODIFY a BIGINT; @ CHANGE g h CHAR(3)"),
+    ("a INT, g INT AS (a + 1) STORED", "1", "@ MODIFY a DECIMAL(9,2); @ CHANGE g h CHAR(3)"),
 ]
 
 
@@ -260,6 +260,24 @@ def numbered():
           office("SELECT COUNT(DISTINCT id), COUNT(DISTINCT u) FROM i"), [(3, 3)])
 
 
+def no_longer_generated(table, write, alter):
+    office(f"CREATE TABLE {table}(id INT PRIMARY KEY, a INT, g INT AS (a + 1) STORED); "
+           f"INSERT INTO {table}(id, a) VALUES(1, 1)")
+    yield
+    till(write.replace("@", table))
+    office(f"ALTER TABLE {table} {alter}; ALTER TABLE {table} MODIFY g TINYINT")
+    yield
+    check(f"a write is listed if its generated value is lost: {write}; {alter}",
+          (office(f"SELECT id, a FROM {table}"), conflicts(table)), ([(1, 1)], ["schema"]))
+
+
+LOST_VALUES = [
+    ("INSERT INTO @(id, a) VALUES(2, 2)", "ADD u TEXT DEFAULT (UUID()), MODIFY g INT AS (u > '') STORED"),
+    ("INSERT INTO @(id, a) VALUES(2, 2)", "MODIFY g TINYINT AS (a * 100) STORED"),
+    ("UPDATE @ SET a = 5", "MODIFY g INT AS (a + 2) STORED"),
+]
+
+
 def added_again():
     office("CREATE TABLE g(id INT PRIMARY KEY, b INT)")
     yield
@@ -348,7 +366,8 @@ office, till = session(1), session(2)
 cases = [*(same_as_twin(f"a{i}", *each) for i, each in enumerate(ALTERS)), versions_and_policies(),
          sqlite_dialect(), rebuilt_by_hand(), changed_while_strict(), truncated(), too_narrow(), *matrix(),
          per_user(), too_large(), numbered(), added_again(), added_after_a_rebuild(), edited_log(),
-         other_keys(), restored()]
+         *(no_longer_generated(f"g{i}", *each) for i, each in enumerate(LOST_VALUES)), other_keys(),
+         restored()]
 advance()
 office("CREATE TABLE ready(a INT); ALTER TABLE ready ADD b INT; INSERT INTO ready VALUES(1, 2)")
 eventually(lambda: till("SELECT b FROM ready"), [(2,)])

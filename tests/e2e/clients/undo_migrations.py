@@ -295,6 +295,10 @@ def no_longer_generated(sql):
     undo(position, status=(3,))
     check("a deleted row gets the value that was generated, and an update of it is left alone",
           sql("SELECT id, h, n FROM g"), [(1, 2, 1), (2, 0, 2), (3, 6, 3)])
+    sql("ALTER TABLE g MODIFY h INT AS (v * 3) STORED")
+    sql("ALTER TABLE g MODIFY h INT")
+    undo(position, status=(3,))
+    check("... also if it was generated once more", sql("SELECT v, h FROM g WHERE id = 2"), [(0, 0)])
 
 
 def generated_for_a_while(sql):
