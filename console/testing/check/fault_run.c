@@ -170,6 +170,9 @@ static int use_mysql(struct check *c, struct workload_options *o, struct err *e)
 	o->mysql = c->faults->mysql;
 	if (!rc && c->proxy)
 		return use_proxy(c, password, o, e);
+	/* A node of a new cluster has the isolation levels only once it has the feature level. */
+	if (!rc)
+		rc = testbed_features(c->testbed, e);
 	o->mysql_n = c->testbed->nodes;
 	o->pause_ms = TXN_PAUSE_MS;
 	for (uint32_t i = 0; i < o->mysql_n && !rc; i++) {
