@@ -64,7 +64,8 @@ verify_ok 'all nodes hold the same'
 run_is 0 'node 3 is stopped' d stop 3
 run_is 0 'auto_repair is turned off meanwhile' d config set auto_repair=no
 seg=$(find "$C/node3/data/log" -name '*.seg' | sort | head -n 1)
-printf 'X' | dd of="$seg" bs=1 seek=5000 conv=notrunc status=none
+perl -e 'open my $f, "+<:raw", shift or die; seek $f, 5000, 0; read $f, my $byte, 1 or die; seek $f, 5000, 0;
+	print $f ~$byte' "$seg"
 run_agent "$C/node3/agent.ini"
 [ "$code" = 1 ] || give_up 'a damaged log is refused'
 pass 'a damaged log is refused'
