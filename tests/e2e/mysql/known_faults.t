@@ -75,4 +75,13 @@ INSERT INTO seat VALUES (2, 7); DELETE FROM seat WHERE id = 2; SELECT COUNT(*) F
 like "$answer" $'^1\n[01]$' 'a transaction uses that value after another has deleted the row'
 expect_failure "a transaction's rows are added to its snapshot under the unique index" \
 	is "$answer" $'1\n1' 'its snapshot still has the row'
+
+is "$(mysql "USE main; CREATE TABLE sample (id INT, note TEXT, wide DECIMAL(30,10));
+	INSERT INTO sample VALUES (1, '', 98765.4321098765)")" '' 'a row has an empty text and a large number'
+expect_failure 'LCASE() of JSON is not compared in a binary collation' \
+	is "$(mysql "SELECT id FROM (SELECT id, LCASE(CAST('{}' AS JSON)) BETWEEN note AND 'null' AS x FROM main.sample) q
+		WHERE x")" '' 'a brace sorts after the letters in a string that comes from JSON'
+expect_failure 'the quotient is rounded to zero first' \
+	is "$(mysql 'SELECT id FROM (SELECT id, 3 / MAX(wide) AS x FROM main.sample GROUP BY id) q WHERE x')" 1 \
+	'a tiny quotient of a derived table is true in a condition'
 finish
