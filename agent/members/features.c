@@ -386,6 +386,22 @@ int features_missing(struct features *f, enum feature feature, const char *what,
 	return code;
 }
 
+bool features_all_heard(struct features *f)
+{
+	struct member_row *rows;
+	unsigned standing;
+	bool all = true;
+	size_t n;
+
+	if (member_list_all(f->o.members, &rows, &n) < 0)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		all &= rows[i].role == MEMBER_REMOVED || rows[i].id == f->o.conf->id ||
+		       peers_standing(f->peers, rows[i].id, &standing);
+	free(rows);
+	return all;
+}
+
 json_t *features_json(struct features *f)
 {
 	pthread_mutex_lock(&f->lock);

@@ -129,6 +129,8 @@ bool features_on(const struct features *f, enum feature feature);
  * a member whose program is too old; ERR_BUSY: not all members have connected yet. `what` names the
  * feature in the plural: "file systems". Any thread. */
 int features_missing(struct features *f, enum feature feature, const char *what, struct err *e);
+/* Has every other member connected? Any thread. */
+bool features_all_heard(struct features *f);
 /* The level that enables a feature. */
 unsigned features_level_of(enum feature feature);
 /* The cluster's level, as far as this node knows. */

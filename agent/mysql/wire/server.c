@@ -18,7 +18,8 @@
 #define DRAIN_MS 5000 /* for proxies to move their sessions away */
 #define LEAVE_MS 1000 /* for the end of all sessions, before the server stops */
 #define LEAVE_STEP_MS 5
-#define AGREE_MS 3000
+#define MEET_MS 3000
+#define AGREE_MS 30000
 #define AGREE_STEP_MS 20
 #define TURN_MS 500
 #define LEADERS_MS 25 /* between checks for a new leader, while proxies have sessions */
@@ -65,8 +66,10 @@ static void wake_loops(struct mysql_server *s)
 
 static void get_ready(struct mysql_server *s, uint64_t now_ms)
 {
-	if (now_ms - s->shared.started_ms <= AGREE_MS &&
-	    local_feature_awaited(s->o.service, FEATURE_MYSQL_FUNCTIONS))
+	uint64_t up_ms = now_ms - s->shared.started_ms;
+
+	if (up_ms <= AGREE_MS &&
+	    local_feature_awaited(s->o.service, FEATURE_MYSQL_FUNCTIONS, up_ms <= MEET_MS))
 		return;
 	s->ready = true;
 	wake_loops(s);

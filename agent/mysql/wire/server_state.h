@@ -53,8 +53,9 @@ struct mysql_server {
 	_Atomic uint32_t latest_id; /* the session with the newest request, */
 	_Atomic uint64_t others_ms; /* and when another one had the newest */
 	/* May clients' commands be read? In a new cluster they wait, for at most AGREE_MS, until
-	 * the members agree on a feature level: a table that is created before that would get no
-	 * MySQL definition. */
+	 * the members agree on a feature level: before that, a table would get no MySQL definition,
+	 * and a transaction not its isolation level. A member that has not connected is awaited
+	 * only for MEET_MS. */
 	atomic_bool ready;
 	atomic_uint proxied_n;	/* sessions of proxies */
 	_Atomic uint64_t terms; /* a sum that changes when a group has a new leader */

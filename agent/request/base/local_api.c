@@ -57,11 +57,12 @@ bool local_feature_on(const struct service *svc, enum feature feature)
 	return features_on(svc->features, feature);
 }
 
-bool local_feature_awaited(struct service *svc, enum feature feature)
+bool local_feature_awaited(struct service *svc, enum feature feature, bool awaits_members)
 {
 	struct err e;
 
 	return !features_on(svc->features, feature) &&
+	       (awaits_members || features_all_heard(svc->features)) &&
 	       features_missing(svc->features, feature, "MySQL schema changes", &e) == ERR_BUSY;
 }
 

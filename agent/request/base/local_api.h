@@ -111,8 +111,9 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 
 /* Does every member understand the feature? (features.h) */
 bool local_feature_on(const struct service *svc, enum feature feature);
-/* Is the feature off, but possibly enabled soon? false if a member is too old for it. */
-bool local_feature_awaited(struct service *svc, enum feature feature);
+/* Is the feature off, but possibly enabled soon? false if a member is too old for it; and without
+ * `awaits_members`, if one has not connected. */
+bool local_feature_awaited(struct service *svc, enum feature feature, bool awaits_members);
 /* All metrics, as text. */
 void local_metrics(struct service *svc, struct buf *b);
 
