@@ -1,5 +1,7 @@
 #include "common/clock.h"
+#include "common/proto/event_line.h"
 #include "console/cluster/log_error_line.h"
+#include "console/cluster/logs/log_stream.h"
 #include "console/cluster/status_view.h"
 #include "console/cluster/control/control.h"
 #include "console/cli/cli.h"
@@ -18,12 +20,23 @@ static const struct flag flags[] = {
 	{0},
 };
 
-/* Finds out why an agent has ended. If it ended by itself, its last log line says why. If it was
- * stopped or killed, there is no such line. */
+static bool is_start(const char *line)
+{
+	struct log_parts parts;
+	struct node_event event;
+
+	return log_parts_of(line, &parts) &&
+	       event_line_read(slice_of(parts.part, parts.part_n), parts.text, &event) &&
+	       event.kind == LOGGED_START;
+}
+
+/* Finds out why an agent has ended. If it ended by itself, an error says why: in its last log line,
+ * or before a backtrace or the announcement of its end, during which other threads may still log.
+ * If it was stopped or killed, there is no such error. */
 static void read_end(const struct conf_node *node, char *ret_why, size_t size)
 {
 	const struct control_log wanted = {.lines = END_LINES};
-	const char *last = NULL, *before = NULL;
+	const char *last = NULL, *latest = NULL, *fatal = NULL;
 	char text[END_LINES * 256];
 	int fd;
 
@@ -35,16 +48,18 @@ static void read_end(const struct conf_node *node, char *ret_why, size_t size)
 	text[n > 0 ? n : 0] = 0;
 	for (char *line = strtok(text, "\n"); line; line = strtok(NULL, "\n")) {
 		struct log_error_line found = log_error_line(line);
-		if (found.is_frame)
-			continue;
-		before = last;
-		last = found.error;
+		bool ends = found.is_frame || (found.error && latest &&
+					       strncmp(found.error, "ending at once", 14) == 0);
+		last = ends ? NULL : found.error;
+		if (ends)
+			fatal = latest;
+		else if (last)
+			latest = last;
+		else if (is_start(line))
+			fatal = latest = NULL;
 	}
-	/* The reason is on the line before the one that announces the end. */
-	if (last && before && strncmp(last, "ending at once", 14) == 0)
-		last = before;
-	if (last)
-		snprintf(ret_why, size, "%s", last);
+	if (last || fatal)
+		snprintf(ret_why, size, "%s", last ? last : fatal);
 }
 
 /* Reads only local logs, because this must be fast even if hosts are down. `drover logs` reads the

@@ -86,9 +86,16 @@ for thread in droverd shard-1 nng:task; do
 	task=$(grep -lx "$thread" /proc/"$pid"/task/*/comm | head -n 1 | cut -d / -f 5)
 	perl -e 'require "syscall.ph"; syscall(SYS_tgkill(), $ARGV[0] + 0, $ARGV[1] + 0, 6)' "$pid" "$task"
 	holds "a crash of thread $thread is logged with a backtrace" crash_is_reported "$thread" "$pid"
+	echo "$(date -u +%FT%T.000Z) info  raft  another thread has logged meanwhile" >>"$C/node1/droverd.log"
 	run d status
 	like "$out$err" 'n1 exited unexpectedly: .*crashed with signal SIGABRT' 'and status gives that as the reason'
-	: >"$C/node1/droverd.log" # finish() would take it for a bug
+	mv "$C/node1/droverd.log" "$WORK/crashed" # finish() would take it for a bug
 done
+cp "$WORK/crashed" "$C/node1/droverd.log"
+run d start 1
+must kill 1 --yes
+run d status
+unlike "$out$err" 'exited unexpectedly' 'a crash is no reason for a later end'
+: >"$C/node1/droverd.log"
 
 finish
