@@ -1,4 +1,5 @@
 /* Writes that take long are offloaded: what others do meanwhile, and what becomes of both. */
+#include "agent/store/namespace/state.h"
 #include "agent/store/transaction/offload.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/transaction.h"
@@ -393,6 +394,7 @@ static void one_whose_rows_are_slow_to_find_succeeds(void **state)
 	write_init(&w, &g, "UPDATE t SET w = 2 WHERE length(hex(zeroblob(20000 + v))) > 0");
 	assert_int_equal(finish(&w), 0);
 	assert_int_equal(w.runs, 1);
+	g.leader->o.busy_ms_max = 0; /* on a slow machine, the sum would be offloaded too */
 	rig_must(&g, "SELECT sum(w) FROM t");
 	assert_int_equal(rig_value(&g).i, 2 * 3003);
 	write_done(&w);
