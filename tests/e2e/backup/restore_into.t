@@ -6,6 +6,7 @@
 . "$(dirname "$0")/../lib.sh"
 
 start_cluster c --nodes 1
+wait_for 60 log_has 1 'feature level [5-9]'
 port=$(sed -n 's/^mysql = .*://p' "$C/node1/agent.ini")
 
 my() { # STATEMENTS

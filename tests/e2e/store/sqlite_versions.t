@@ -196,6 +196,7 @@ like_without "$out" n1 SQLite 'equal versions are not mentioned'
 
 make_cluster new --nodes 1
 start_with "$new" n1
+wait_for 60 log_has 1 'feature level [5-9]'
 must_write "CREATE TABLE t(a INTEGER PRIMARY KEY, b DEFAULT 'none', \"constraint\"); INSERT INTO t VALUES(1, 'b', 'c')"
 must_write 'DELETE FROM t'
 run d search wal op:delete -o json
