@@ -137,7 +137,8 @@ class Move:
         time.sleep(self.rng.uniform(0, 1.5))
         first.kill()
         self.command(*flags).finish()
-        self.follower.finish()
+        # The kill may have come between two databases, and a follower refuses to go on with only some.
+        self.follower.finish(or_refuse="is cut over, but not all the others are")
         self.compare(is_cut_over=True)
         self.server.set_global("read_only = OFF, GLOBAL event_scheduler = ON")
 

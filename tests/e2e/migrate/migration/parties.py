@@ -146,10 +146,11 @@ class Command:
         """A command gives up if a side is down at its start."""
         return self.process.poll() in (4, 5) and len(self.output.read_text().splitlines()) == 1
 
-    def finish(self):
+    def finish(self, or_refuse=None):
         with contextlib.suppress(subprocess.TimeoutExpired):
             self.process.wait(PATIENCE_S)
-        assert self.process.poll() == 0, self
+        has_refused = or_refuse and self.process.poll() == 8 and or_refuse in self.output.read_text()
+        assert self.process.poll() == 0 or has_refused, self
         return self
 
     def kill(self):
