@@ -21,9 +21,11 @@ my $SAMPLE_SECONDS = 0.5;
 my $SPARE_MIN = 0.15;    # the share of processor time that must be unused before another test starts
 my $GRACE_SECONDS = 30;    # for a test to clean up after SIGTERM
 
-# Bash, as the first process of the namespace, reaps the orphans.
+# Bash, as the first process of the namespace, reaps the orphans. podman keeps its containers' IP addresses in
+# /var/lib/cni, where those of a killed test would stay taken.
 my @ISOLATE = (qw(setpriv --pdeathsig KILL unshare --pid --fork --mount-proc --kill-child --net --ipc),
-	'bash', '-c', 'ip link set lo up && mount -t tmpfs shm /dev/shm && "$@"; exit $?', '-');
+	'bash', '-c', 'ip link set lo up && mount -t tmpfs shm /dev/shm && ' .
+	'{ [ ! -d /var/lib/cni ] || mount -t tmpfs cni /var/lib/cni; } && "$@"; exit $?', '-');
 
 sub can_isolate {
 	return $> == 0 && system('sh', '-c', '"$@" 2>/dev/null', '-', @ISOLATE, 'true') == 0;
