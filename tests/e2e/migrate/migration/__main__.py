@@ -129,6 +129,18 @@ class Move:
         self.catch_up()
         self.compare(is_cut_over=False)
 
+    def is_partly_cut_over(self):
+        """A killed command's last write is awaited with locks; in the cluster, which refuses those in
+        a read-only database, with a later write to the same log."""
+        lock = " LOCK IN SHARE MODE" * (self.target is self.server)
+        if not lock:
+            self.cluster.run("CREATE TABLE IF NOT EXISTS main.later(n INT)",
+                             "INSERT INTO main.later VALUES(1)")
+        phases = [self.target.run(f"SELECT phase FROM {database}._drover_migration{lock}")[0][0]
+                  for database in DATABASES]
+        log(f"the databases are {', '.join(phases)}")
+        return set(phases) == {"copied", "cut over"}
+
     def cut_over(self):
         """The first attempt is killed too."""
         flags = ["--cutover", "--watch", "0"] + ["--quiet-time", "200ms"] * (self.source is self.server)
@@ -136,9 +148,9 @@ class Move:
         first = self.command(*flags)
         time.sleep(self.rng.uniform(0, 1.5))
         first.kill()
+        refusal = "is cut over, but not all the others are" if self.is_partly_cut_over() else None
         self.command(*flags).finish()
-        # The kill may have come between two databases, and a follower refuses to go on with only some.
-        self.follower.finish(or_refuse="is cut over, but not all the others are")
+        self.follower.finish(or_refuse=refusal)
         self.compare(is_cut_over=True)
         self.server.set_global("read_only = OFF, GLOBAL event_scheduler = ON")
 
