@@ -84,6 +84,7 @@ class Client:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile('rb')
         self.insert_id, self.info = 0, ''  # of the last OK packet
+        self.columns = []  # the last result's or prepared statement's definitions, as packets
         greeting = self.receive().partition(b'\0')[2]
         proof = scramble(password, greeting[4:12] + greeting[31:43])
         method = b'mysql_native_password' if password else b'caching_sha2_password'
@@ -114,6 +115,7 @@ class Client:
         return packets
 
     def result(self, first, binary):
+        self.columns = []
         if first[0] == 0xff:
             return Result(int.from_bytes(first[1:3], 'little'), (), first[9:].decode(errors='replace'))
         if first[0] == 0:
@@ -121,7 +123,8 @@ class Client:
             changed, self.insert_id = packet.length(), packet.length()
             self.info = packet.data[packet.at + 5:].decode(errors='replace')  # after status, warnings, length
             return Result(0, [(str(changed),)])
-        columns = [struct.unpack('<BH', data[-6:-3]) for data in self.until_end()]
+        self.columns = self.until_end()
+        columns = [struct.unpack('<BH', data[-6:-3]) for data in self.columns]
         rows = []
         for data in self.until_end():
             if data[0] == 0xff:
@@ -135,22 +138,46 @@ class Client:
                 rows.append(tuple(shown(packet.string(), kind) for kind, _ in columns))
         return Result(0, rows)
 
-    def run(self, sql, parameters=None):
-        """With a list of parameters, even an empty one, the statement is prepared."""
-        self.send((b'\x03' if parameters is None else b'\x16') + sql.encode())
+    def prepare(self, sql):
+        """Returns the statement's handle, or a Result with the error."""
+        self.send(b'\x16' + sql.encode())
         first = self.receive()
-        if parameters is None or first[0] == 0xff:
+        if first[0] == 0xff:
             return self.result(first, False)
-        for count in struct.unpack('<HH', first[5:9]):
-            if count:
-                self.until_end()
-        request = b'\x17' + first[1:5] + b'\0\1\0\0\0'
+        columns, parameters = struct.unpack('<HH', first[5:9])
+        if parameters:
+            self.until_end()
+        self.columns = self.until_end() if columns else []
+        return first[1:5]
+
+    def execute(self, handle, parameters):
+        request = b'\x17' + handle + b'\0\1\0\0\0'
         if parameters:
             kinds, values = zip(*map(encode, parameters))
             nulls = sum(1 << i for i, value in enumerate(parameters) if value is None)
             request += nulls.to_bytes((len(kinds) + 7) // 8, 'little')
             request += struct.pack(f'<B{len(kinds)}H', 1, *kinds) + b''.join(values)
         self.send(request)
-        result = self.result(self.receive(), True)
-        self.send(b'\x19' + first[1:5])
+        return self.result(self.receive(), True)
+
+    def deallocate(self, handle):
+        self.send(b'\x19' + handle)
+
+    def run(self, sql, parameters=None):
+        """With a list of parameters, even an empty one, the statement is prepared."""
+        if parameters is None:
+            self.send(b'\x03' + sql.encode())
+            return self.result(self.receive(), False)
+        handle = self.prepare(sql)
+        if isinstance(handle, Result):
+            return handle
+        result = self.execute(handle, parameters)
+        self.deallocate(handle)
         return result
+
+    def require(self, sql):
+        """Returns the rows of a statement that must succeed."""
+        result = self.run(sql)
+        if result.error:
+            raise RuntimeError(f'error {result.error}, {result.message}: {sql[:1000]}')
+        return result.rows
