@@ -212,8 +212,8 @@ class Run:
             try:
                 finding = comparison.judge(variant)
             except OSError as error:
-                sys.exit('\n'.join([f'-- seed {seed}:{number}: {error}', *(f'{sql};' for sql in case.settings),
-                                    *map(str, case.setup), *script(variant)]))
+                print(*(f'{sql};' for sql in case.settings), *case.setup, *script(variant), sep='\n')
+                sys.exit(f'seed {seed}:{number}: {error}')
             fired |= comparison.on.fired
             if finding and finding.verdict.startswith('MySQL') and f'{seed}:{number}' in self.known:
                 self.counts['known to differ from MySQL'] += 1
@@ -226,7 +226,7 @@ class Run:
             outcomes = comparison.outcomes
             if all(outcome.error for outcome in outcomes):
                 self.counts['rejected'] += 1
-                self.errors[outcomes[0].error] += 1
+                self.errors[f'#{outcomes[0].error}'] += 1
                 if self.options.show_rejected:
                     print(f'-- seed {seed}:{number}: {outcomes[0].message}', script(statement)[0], sep='\n')
             elif any(outcome.rows and (statement.reads or outcome.rows[0] != ('0',)) for outcome in outcomes):
@@ -244,9 +244,8 @@ class Run:
             self.create(seed, case)
             for number in range(min(STATEMENTS_PER_SEED, o.statements - done)):
                 self.check(seed, number, case, case.statement())
-        print(f'{o.statements} statements:', ', '.join(f'{n} {what}' for what, n in self.counts.most_common()))
-        print('errors:', ', '.join(f'{n} times {error}' for error, n in self.errors.most_common()) or 'none')
-        print('rules:', ', '.join(f'{rule} {n}' for rule, n in self.fired.most_common()) or 'none')
+        for title, counts in ('statements', self.counts), ('errors', self.errors), ('rules', self.fired):
+            print(f'{title}:', ', '.join(f'{what} {n}' for what, n in counts.most_common()) or 'none')
         failures = ['results differ'] * bool(self.counts['differ'])
         if self.counts['rejected'] > REJECTED_MAX * o.statements:
             failures.append('too many statements were rejected')
