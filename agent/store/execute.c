@@ -473,7 +473,7 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 	if (!code && steps)
 		code = steps_write(ns, requests, n, now_us, e);
 	if (!code && ns->broken)
-		code = err_set(e, ERR_NOMEM, "SQLite rolled back more than requested");
+		code = damage_explain_rollback(ns, e);
 	if (code) {
 		ns->broken = true; /* there will be no entry, but the changes are there */
 		buf_cut(payload, start);

@@ -151,7 +151,7 @@ static int roll_back(struct namespace *ns, enum namespace_sql to, struct capture
 {
 	capture_cut(&ns->capture, mark);
 	if (sqlite3_get_autocommit(ns->connection.db))
-		return err_set(e, ERR_NOMEM, "SQLite rolled back more than requested");
+		return damage_explain_rollback(ns, e);
 	return namespace_run(ns, to, e);
 }
 

@@ -204,6 +204,16 @@ void damage_forget(struct namespace *ns)
 	ns->log_kept_for_repair = UINT64_MAX;
 }
 
+int damage_explain_rollback(struct namespace *ns, struct err *e)
+{
+	struct copy_status c;
+
+	if (store_copy_status(ns->store, ns->id, &c) &&
+	    (c.damage.kind == DAMAGE_PAGE || c.damage.kind == DAMAGE_MALFORMED))
+		return err_because(e, ERR_CORRUPT, REASON_DAMAGED, NULL, "%s", c.damage.text);
+	return err_set(e, ERR_NOMEM, "SQLite rolled back more than requested");
+}
+
 bool damage_stop(struct namespace *ns, enum damage_kind kind, const struct err *e)
 {
 	struct store *s = ns->store;

@@ -102,6 +102,9 @@ int damage_save(struct store *s, uint64_t durable, struct err *e);
 /* Store's thread: stops the copy after it has failed to open, or to take committed entries, with
  * the error *e. false: it must not be stopped, or that error is no damage. */
 bool damage_stop(struct namespace *ns, enum damage_kind kind, const struct err *e);
+/* The error for a transaction that SQLite has rolled back by itself, if its own is not at hand. It
+ * does so after damage, or for lack of memory or space, which is retried (ERR_NOMEM). */
+int damage_explain_rollback(struct namespace *ns, struct err *e);
 /* The caller holds the store's lock: the namespace has another file, or none. */
 void damage_forget(struct namespace *ns);
 

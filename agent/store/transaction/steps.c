@@ -82,10 +82,12 @@ int steps_abort(struct transaction *t, struct store_request *r, struct err *e)
 	/* Unless native, the error waits until a retry would see the conflicting commit. */
 	r->settled = t->level == ISOLATION_NATIVE;
 	ns->broken |= ns->in_transaction && sqlite3_get_autocommit(ns->connection.db);
-	if (r->status != ERR_CONFLICT || ns->broken) {
+	if (r->status != ERR_CONFLICT) {
 		*e = r->err;
-		return r->status == ERR_CONFLICT ? e->code = ERR_NOMEM : r->status;
+		return r->status;
 	}
+	if (ns->broken)
+		return damage_explain_rollback(ns, e);
 	int code = ns->transactions.live == t ? transact_park(ns, e) : 0;
 	steps_fail(t, r);
 	return code;

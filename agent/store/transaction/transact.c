@@ -342,7 +342,7 @@ int transact_apply(struct transaction *t, uint64_t skip_tables, enum capture_mod
 			code = schema_load(&ns->schema, e);
 	}
 	/* These records no longer match, because others have committed first. */
-	if (code == ERR_CORRUPT) {
+	if (code == ERR_CORRUPT && e->detail.reason != REASON_DAMAGED) {
 		char text[ERR_TEXT_MAX];
 		snprintf(text, sizeof text, "%.300s", e->text);
 		code = err_set(e, ERR_CONFLICT, "it conflicts with a concurrent commit (%s)", text);
@@ -378,9 +378,7 @@ int transact_resume_tables(struct transaction *t, uint64_t tables, struct err *e
 	if (sqlite3_get_autocommit(ns->connection.db)) {
 		namespace_lose_live(ns);
 		ns->broken = true;
-		return code == ERR_CONFLICT
-			       ? err_set(e, ERR_NOMEM, "SQLite rolled back more than requested")
-			       : code;
+		return code == ERR_CONFLICT ? damage_explain_rollback(ns, e) : code;
 	}
 	struct err parking;
 	int lost = transact_park(ns, &parking);

@@ -1,6 +1,7 @@
 /* Stored bytes of a store's files change, while it is open or closed. It then either reports the
  * damage, or nothing is wrong. It never returns or passes on a wrong row. Plain SQLite, without the
  * layer, says which rows are right. */
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/online.h"
 #include "agent/store/snapshot/snapshot.h"
 #include "agent/store/sqlite/layer.h"
@@ -780,6 +781,36 @@ static void a_finding_lasts_until_the_file_is_replaced(void **state)
 	is_right_for_plain_sqlite(f.dir);
 }
 
+static void a_transaction_that_meets_damage_when_it_resumes_reports_damage(void **state)
+{
+	const char *dir = f.g.leader_dir;
+	off_t at =
+		PAGE *
+		(rig_look(dir, RIG_NS, "SELECT rootpage FROM sqlite_schema WHERE name = 't'") - 1);
+	const struct sql_request first = {.client = 5, .transaction = 1, .step = SQL_STEP_FIRST};
+	struct store_request *r = &f.g.request;
+	struct buf payload;
+	struct err e;
+
+	(void)state;
+	f.g.sql = first;
+	rig_must(&f.g, "UPDATE t SET n = 0 WHERE id = 5");
+	flush(f.g.leader, 0);
+	checkpoint(f.g.leader, 1);
+	sqlite3_db_release_memory(state_find(f.g.leader, RIG_NS)->connection.db);
+	poke(path_of(dir, RIG_NS, false), (uint8_t[PAGE]){}, PAGE, at);
+
+	f.g.sql = first;
+	f.g.sql.step = SQL_STEP_NEXT;
+	rig_prepare_one(&f.g, "UPDATE t SET n = 1 WHERE id = 5", NULL, 0);
+	r->sql = &f.g.sql;
+	buf_init(&payload, PAGE);
+	assert_int_equal(store_execute(f.g.leader, RIG_NS, &r, 1, f.g.now_us, &payload, &e),
+			 ERR_CORRUPT);
+	assert_int_equal(e.detail.reason, REASON_DAMAGED);
+	buf_done(&payload);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -797,6 +828,7 @@ int main(void)
 		TEST(a_vacuum_that_is_requested_during_a_repair_ends),
 		TEST(a_change_that_begins_during_a_replacement_is_discarded),
 		TEST(a_finding_lasts_until_the_file_is_replaced),
+		TEST(a_transaction_that_meets_damage_when_it_resumes_reports_damage),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
