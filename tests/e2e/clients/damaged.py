@@ -43,6 +43,21 @@ def await_agreement():
     eventually(lambda: json.loads(cluster.run("verify", "-o", "json"))["ok"], True)
 
 
+def await_recorded_agreement(*nodes):
+    """Only then can a later difference be blamed on one copy, which is then repaired without an order.
+
+    Each node fetches the others' digests by itself, and may do so after `drover verify` has ended.
+    """
+    def unconfirmed():
+        for node in nodes:
+            for path in data(node).glob("group-*/group.db"):
+                with contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as db:
+                    yield from db.execute("SELECT ?, ns FROM copies WHERE NOT agreed", (node,)).fetchall()
+
+    await_agreement()
+    eventually(lambda: list(unconfirmed()), [])
+
+
 def scrub(node):
     began = scrubber.begin(cluster.run)
     eventually(lambda: scrubber.has_ended(cluster.base_port + 4 * node - 2, began), True)

@@ -6,8 +6,8 @@ import urllib.error
 import urllib.request
 
 from cluster import attempt, check, check_error, eventually
-from damaged import (await_agreement, await_problem, data, flip, log, overwrite, page_with, problems, repairs,
-                     stopped)
+from damaged import (await_agreement, await_problem, await_recorded_agreement, data, flip, log, overwrite,
+                     page_with, problems, repairs, stopped)
 from proxied import Proxy, cluster, create_accounts, direct, settled, threads
 
 NODES = (1, 2, 3)
@@ -137,6 +137,7 @@ def lose_write(node, row):
 
 
 def a_write_is_lost():
+    await_recorded_agreement(*NODES)
     with repaired(2):
         lose_write(2, 2000)
         # The node may have found it already, by repeating the last comparison at its start.
