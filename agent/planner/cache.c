@@ -121,10 +121,17 @@ static bool suits_param(const struct plan *d, uint64_t bit, const struct param *
 		 (params_is_text_with_zero(p) || params_looks_large(p)));
 }
 
+static bool has_class(const struct plan *d, uint32_t i, const struct param *p)
+{
+	return i >= PLAN_CLASSED_PARAMS_MAX || !(d->classed_params >> i & 1) ||
+	       d->param_classes[i] == params_class(p);
+}
+
 static bool applies(const struct cached_plan *p, struct slice key, const struct plan_session *s)
 {
 	for (uint32_t i = 0; i < s->params_n; i++)
-		if (!suits_param(&p->d, plan_param_bit(i), &s->params[i]))
+		if (!suits_param(&p->d, plan_param_bit(i), &s->params[i]) ||
+		    !has_class(&p->d, i, &s->params[i]))
 			return false;
 	return slice_eq(p->key, key) && slice_eq(p->database, slice_str(s->database)) &&
 	       slice_eq(p->settings, buf_slice(&s->variables->settings));

@@ -125,6 +125,7 @@ static void note(struct emit *m, bool warning, unsigned number, const char *text
 	struct plan_note **last = &m->d->notes, *new;
 	unsigned n = 0;
 
+	m->unrepeatable++;
 	for (; *last; last = &(*last)->next)
 		n++;
 	m->d->notes_omitted += n == NOTES_MAX;

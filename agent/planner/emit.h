@@ -97,6 +97,13 @@ struct emit {
 	struct assigned *assigned; /* the user variables that the statement assigns:
 				      expr/variable_assigned.c */
 	uint32_t assigned_n;
+	/* Counts what the optimizer must neither copy nor move: warnings, random values and the
+	 * like. */
+	unsigned unrepeatable;
+	struct {
+		bool on, writes, may_add_subqueries;
+		unsigned tables_n;
+	} optimizer; /* optimizer/optimizer.h */
 	/* For ddl/restate.h. */
 	struct {
 		struct slice sql; /* instead of the client's text */

@@ -18,6 +18,7 @@
  * session sends large literals as parameters. */
 #define PLAN_SQL_BYTES_MAX (8 * SQL_REQUEST_BYTES_MAX)
 #define PLAN_STATEMENTS_MAX 192
+#define PLAN_CLASSED_PARAMS_MAX 64
 
 /* The statements that SHOW STATUS counts as Com_begin and so on. */
 enum plan_counted {
@@ -52,7 +53,8 @@ struct plan_session {
 	uint32_t connection;
 	uint64_t last_id;
 	int64_t changes;
-	int64_t found_rows; /* negative: not known */
+	int64_t found_rows;	/* negative: not known */
+	uint32_t last_rewrites; /* plan.rewrites of its last statement on rows */
 	const struct variables *variables;
 	struct plan_status status;
 	/* Every node has our MySQL functions (FEATURE_MYSQL_FUNCTIONS), or at least this one, which
@@ -257,8 +259,13 @@ struct plan {
 	uint64_t text_params, number_params, sum_params, unambiguous_params, date_params,
 		time_params, bytes_params, stringless_params, real_params, realless_params,
 		no_large_params, no_lookalike_params;
-	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
-	struct buf sql;	 /* the translated statements, one after another */
+	/* The parameters whose enum param_class it depends on, a bit for each, and these classes.
+	 */
+	uint64_t classed_params;
+	uint8_t param_classes[PLAN_CLASSED_PARAMS_MAX];
+	uint32_t rewrites; /* a bit for each enum optimizer_rule that has changed it */
+	uint64_t schema;   /* the entry whose definitions it was planned with; 0: none */
+	struct buf sql;	   /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];
 	unsigned statements_n;
 	/* In `memory`; for the first descriptors_n statements. */

@@ -24,6 +24,7 @@
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/finish.h"
 #include "agent/planner/maintain.h"
+#include "agent/planner/optimizer/optimizer.h"
 #include "common/mysql/parse/parse.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"
@@ -330,6 +331,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 		return m->rc ? m->rc : PLAN_DONE;
 	authorize_statement(m, x);
 	defaults_apply(m, x);
+	optimizer_begin(m, x);
 	if (assigns)
 		assigned_begin(m, x);
 	if (x->kind == AST_INSERT && emit_ok(m))

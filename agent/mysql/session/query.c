@@ -81,6 +81,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.last_id = s->last_id,
 		.changes = s->changes,
 		.found_rows = s->found_rows,
+		.last_rewrites = s->last_rewrites,
 		.variables = &s->variables,
 		.functions = local_feature_on(s->shared->service, FEATURE_MYSQL_FUNCTIONS),
 		.format_2 = local_feature_on(s->shared->service, FEATURE_MYSQL_FORMAT_2),
@@ -126,6 +127,8 @@ int query_translate(struct mysql_session *s, struct err *e)
 					.ctx = s};
 	catalogs_choose(s);
 	int rc = planning_next(s, &planning, e);
+	if (rc == PLAN_DONE && run->d.on_rows)
+		s->last_rewrites = run->d.rewrites;
 	/* It may name something that is newer than the snapshot. */
 	if (rc < 0 && rc != ERR_TIMEOUT && s->read_views.first && !run->plans_newest) {
 		run->plans_newest = true;

@@ -79,10 +79,11 @@ struct mysql_session {
 	uint32_t id;
 	uint32_t connection; /* the id that clients see, which a proxy chooses; 0: no client */
 	enum session_state state;
-	uint64_t wake_ms; /* SESSION_SLEEPS */
-	atomic_bool stop; /* the running command was killed */
-	bool closing;	  /* disconnect when all responses have been sent */
-	bool lost;	  /* disconnected; freed when nothing is in progress */
+	uint32_t last_rewrites; /* for SHOW STATUS: plan_session.last_rewrites */
+	uint64_t wake_ms;	/* SESSION_SLEEPS */
+	atomic_bool stop;	/* the running command was killed */
+	bool closing;		/* disconnect when all responses have been sent */
+	bool lost;		/* disconnected; freed when nothing is in progress */
 
 	/* Set by the wire layer. */
 	char host[64];

@@ -2,8 +2,28 @@
 
 #include "common/mysql/number.h"
 
+#include <ctype.h>
 #include <math.h>
 #include <string.h>
+
+enum param_class params_class_of_value(struct value v)
+{
+	if (v.type == VALUE_INT)
+		return v.i == 0 ? PARAM_ZERO : v.i == -1 ? PARAM_MINUS_ONE : PARAM_INTEGER;
+	if (v.type == VALUE_TEXT && (!v.s.n || (*v.s.p < 0x80 && isalnum(*v.s.p))))
+		return v.s.n ? PARAM_WORD : PARAM_EMPTY;
+	return v.type == VALUE_NULL ? PARAM_NULL : PARAM_OTHER;
+}
+
+enum param_class params_class(const struct param *p)
+{
+	unsigned type = p->type & 0xff;
+	bool is_string = type == TYPE_VARCHAR || type == TYPE_VAR_STRING || type == TYPE_STRING;
+
+	/* Decimals and dates are bound as text too, but are not compared as strings. */
+	return p->value.type == VALUE_TEXT && !is_string ? PARAM_OTHER
+							 : params_class_of_value(p->value);
+}
 
 bool params_is_string(const struct param *p)
 {

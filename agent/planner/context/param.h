@@ -15,6 +15,20 @@ struct param {
 	char text[PARAM_TEXT_MAX];
 };
 
+/* What the usual tests for an omitted filter can tell apart: ? IS NULL, ? = '', ? = 0, ? = -1. */
+enum param_class {
+	PARAM_UNKNOWN,
+	PARAM_NULL,
+	PARAM_EMPTY,
+	PARAM_WORD, /* a string that begins with an ASCII letter or digit */
+	PARAM_ZERO,
+	PARAM_MINUS_ONE,
+	PARAM_INTEGER, /* another one */
+	PARAM_OTHER,
+};
+
+enum param_class params_class(const struct param *p);
+enum param_class params_class_of_value(struct value v);
 bool params_is_string(const struct param *p);
 /* Was it sent as a floating-point number? `value` is then an integer if it has no fraction. */
 bool params_is_double(const struct param *p);

@@ -60,6 +60,7 @@ static const struct setting settings[] = {
 	{"drover_plan_cache", "ON", SETTING_SWITCH, NULL},
 	{"drover_read_consistency", "session", SETTING_WORD, "session stale linearizable"},
 	{"drover_replication_role", "origin", SETTING_WORD, "origin replica"},
+	{"drover_rewrites", "ON", SETTING_SWITCH, NULL},
 	{"drover_schema_rules", "default", SETTING_WORD, "default mysql mariadb"},
 	{"drover_transaction_replay", "ON", SETTING_SWITCH, NULL},
 	{"enforce_gtid_consistency", "OFF", SETTING_FIXED, NULL},

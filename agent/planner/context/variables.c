@@ -378,6 +378,7 @@ static void settle(struct variables *v)
 		v->isolation = ISOLATION_READ_COMMITTED;
 	v->snapshot_isolation = variables_on(v, "innodb_snapshot_isolation");
 	v->plan_cache = variables_on(v, "drover_plan_cache");
+	v->rewrites = variables_on(v, "drover_rewrites");
 	v->replicates = position_of(v, "drover_replication_role");
 	v->replays = variables_on(v, "drover_transaction_replay");
 	v->safe_updates = variables_on(v, "sql_safe_updates");

@@ -70,6 +70,7 @@ struct variables {
 	char lock_wait_text[12]; /* its lock_wait_ms in seconds, rounded up */
 	struct lock_waits lock_waits;
 	bool plan_cache;		 /* drover_plan_cache */
+	bool rewrites;			 /* drover_rewrites */
 	enum sql_level read_consistency; /* drover_read_consistency */
 	bool replicates;		 /* drover_replication_role */
 	bool replays;			 /* drover_transaction_replay */

@@ -8,6 +8,8 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/optimizer/simplify.h"
 #include "agent/planner/query/clustered.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/queries.h"
@@ -55,11 +57,16 @@ void update_put_guard(struct emit *m, size_t at)
 /* [WHERE] [ORDER] [LIMIT]. SQLite wants a LIMIT behind an ORDER BY. */
 static struct access_scan put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
 {
-	const struct ast *where = ast_find(x, AST_WHERE);
+	struct ast *where = ast_find(x, AST_WHERE);
+	struct block *block = block_new(m, x, scope);
+	struct effects effects = block_watch_effects(m);
 
 	scope->clause = CLAUSE_WHERE;
+	block_set_from(block, block_table(block, scope->tables, NULL), NULL);
+	simplify_condition(m, where);
 	struct first first = first_of_change(m, scope, x);
-	const struct term *test = first_where(m, scope, &first, where);
+	const struct term *test =
+		optimizer_run_change(m, block, first_where(m, scope, &first, where), effects);
 	emit_put(m, test ? " WHERE " : "");
 	size_t at = m->out->len;
 	emit_term(m, test);

@@ -5,6 +5,8 @@
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/clock.h"
+#include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/optimizer/simplify.h"
 #include "agent/planner/query/from.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/rules/rules.h"
@@ -78,16 +80,21 @@ static void find_tables(struct emit *m, const struct ast *x, struct scope *scope
 static void put_from(struct emit *m, const struct ast *x, const struct view_rows *rows,
 		     struct scope *scope)
 {
-	const struct ast *where = ast_find(x, AST_WHERE);
+	struct ast *where = ast_find(x, AST_WHERE);
 
 	*scope = (struct scope){.clause = CLAUSE_WHERE};
+	struct block *block = block_new(m, x, scope);
+	struct effects effects = block_watch_effects(m);
 	m->view_rows = rows;
-	emit_term(m, from_resolve(m, ast_find(x, AST_FROM), scope));
+	const struct term *from = from_resolve(m, ast_find(x, AST_FROM), scope);
 	m->scope = scope;
+	simplify_condition(m, where);
+	const struct term *test = optimizer_run_change(
+		m, block, where ? range_where(m, scope, where->first) : NULL, effects);
+	emit_term(m, from);
 	emit_put(m, where ? " WHERE " : "");
 	size_t at = m->out->len;
-	if (where)
-		emit_term(m, range_where(m, scope, where->first));
+	emit_term(m, test);
 	update_put_guard(m, at);
 	emit_term(m, sort_change(m, scope, x));
 	scope->clause = CLAUSE_FIELDS;

@@ -25,6 +25,7 @@ static struct row_operand query_row(struct emit *m, const struct ast *query, boo
 	const struct term *select = queries_resolve(m, query, &columns);
 	struct operands values = operands_new(m, columns.n);
 
+	m->unrepeatable += only;
 	for (uint32_t i = 0; i < values.n; i++)
 		values.of[i] = VALUE(m, subquery_column(&columns.columns[i]),
 				     only ? "my_only(c%)" : "c%", i);

@@ -285,6 +285,7 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 		m->missing_function = x->text;
 	if (!d)
 		return false;
+	m->unrepeatable++;
 	if (m->compiling) {
 		*ret = compile_function(m, c, x);
 		return true;

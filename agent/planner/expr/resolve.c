@@ -285,6 +285,7 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 	case AST_DEFAULT:
 		return default_of(m, x);
 	case AST_MATCH:
+		m->unrepeatable++;
 		return match_resolve(m, x);
 	case AST_OVER:
 		return window_resolve(m, x);
@@ -293,6 +294,8 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 	case AST_COLLATE:
 		return collate_resolve(m, x);
 	case AST_CALL:
+		m->unrepeatable +=
+			call_is(x, "RAND UUID UUID_SHORT RANDOM_BYTES SYSDATE SLEEP BENCHMARK");
 		return outer_call(m, x);
 	case AST_SIGNAL: /* in a stored function */
 		return typed_with(typed_of(MY_NULL), program_signal(m, x));
@@ -374,6 +377,7 @@ struct typed resolve_json(struct emit *m, const struct ast *x)
 
 static struct typed tested(struct emit *m, const struct ast *x)
 {
+	m->unrepeatable += x->kind == AST_MATCH;
 	return x->kind == AST_MATCH && !m->function_limit ? match_condition(m, x) : resolve(m, x);
 }
 

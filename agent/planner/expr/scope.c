@@ -111,15 +111,15 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 
 const struct term *scope_alias(struct emit *m, const struct scope_table *t)
 {
-	return term_name(m, t->as.n ? t->as : t->name);
+	return t->alias ? t->alias : term_slot(m, term_name(m, t->as.n ? t->as : t->name), 1);
 }
 
 const struct term *scope_term(struct emit *m, const struct scope_table *t,
 			      const struct scope_column *c)
 {
 	if (c->as.p)
-		return term_sql(m, c->as);
-	return TERM(m, "%.%", scope_alias(m, t), term_name(m, c->name));
+		return term_slot(m, term_sql(m, c->as), t && t->bit ? t->bit : 1);
+	return c->slot ? c->slot : TERM(m, "%.%", scope_alias(m, t), term_name(m, c->name));
 }
 
 struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
@@ -356,7 +356,7 @@ static const struct scope_column *find_column(struct emit *m, const struct scope
 
 	if (s->seen && !qualifier)
 		return find_seen(m, s, column, same, ret_table);
-	for (const struct scope_table *t = s->tables; t; t = t->next) {
+	for (const struct scope_table *t = s->tables; t; t = t == s->last ? NULL : t->next) {
 		if (t->is_row && column->flags & AST_F_NOT_OF_ROW)
 			continue;
 		if (qualifier && !is_table(t, qualifier))

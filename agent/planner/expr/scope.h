@@ -11,7 +11,8 @@ struct scope_column {
 	uint32_t flags;		      /* enum my_column_flag */
 	const struct my_table *table; /* where it comes from; NULL: an expression's */
 	const struct my_column *column;
-	struct slice as; /* SQLite's expression for it, if it is not `alias`.`name` */
+	struct slice as;   /* SQLite's expression for it, if it is not `alias`.`name` */
+	struct term *slot; /* of a view or subquery that the optimizer may merge; or NULL */
 	const struct plan_column *inner;    /* the result column of a subquery in FROM */
 	const struct plan_column *selected; /* what a view's query has here */
 	bool widened;	  /* an integer that a view or subquery computes: typed.declared */
@@ -29,6 +30,10 @@ struct scope_table {
 	const struct scope_column *columns;
 	uint32_t columns_n;
 	bool is_row; /* that is being written: dml/assign.h */
+	bool shared; /* its query, one of WITH, may have other users */
+	/* If it is in a block of the optimizer (optimizer/block.h): */
+	uint64_t bit;
+	struct term *alias;
 };
 
 /* A name that a SELECT gives to one of its items: for GROUP BY, HAVING and ORDER BY. */
@@ -60,21 +65,23 @@ struct scope {
 	const struct scope *outer; /* of the query around this one */
 	struct select *select;	   /* NULL: of an ON or of another statement */
 	struct scope_table *tables;
+	const struct scope_table *last; /* of an ON, whose list of tables goes on; or NULL */
 	/* With USING and NATURAL JOIN not all columns are visible, and order differs. NULL: all. */
 	const struct scope_seen *seen;
 	uint32_t seen_n;
 	const struct scope_item *items;
 	uint32_t items_n;
-	bool items_first;	   /* in ORDER BY and HAVING an item's name wins over a column's */
-	bool listing;		   /* writing the items: only subqueries see the earlier items */
-	const struct ast *list;	   /* ITEMS, whose own expressions do not know the items' names */
-	const struct ast *having;  /* in aggregates there, a column hides an item */
-	const struct ast *order;   /* likewise */
-	const struct ast *keys;	   /* GROUP; with the items it has all that HAVING may name */
-	const struct ast *where;   /* the condition, once it is being written: range.h */
-	struct semijoin *semijoin; /* for its subqueries: query/semijoin.h */
-	const struct scope_hint *hints; /* for its parts: query/hint.h */
-	enum clause clause;		/* the one that is being resolved */
+	bool items_first;	  /* in ORDER BY and HAVING an item's name wins over a column's */
+	bool listing;		  /* writing the items: only subqueries see the earlier items */
+	const struct ast *list;	  /* ITEMS, whose own expressions do not know the items' names */
+	const struct ast *having; /* in aggregates there, a column hides an item */
+	const struct ast *order;  /* likewise */
+	const struct ast *keys;	  /* GROUP; with the items it has all that HAVING may name */
+	const struct ast *where;  /* the condition, once it is being written: range.h */
+	struct block *block;	  /* optimizer/block.h; NULL: it has none */
+	struct conjunct **conjuncts_end; /* while its condition is resolved */
+	const struct scope_hint *hints;	 /* for its parts: query/hint.h */
+	enum clause clause;		 /* the one that is being resolved */
 	/* A SELECT with groups, in which columns outside of aggregates are not as they are in the
 	 * tables: with `firsts`, those that are not keys mean the group's first row, and keys after
 	 * the first `keys_n` are NULL (WITH ROLLUP). */

@@ -79,6 +79,7 @@ struct typed subquery_resolve(struct emit *m, const struct ast *x)
 	const struct term *query = queries_resolve_as(m, x->first, &wish, &columns);
 	struct typed t = typed_result(only_column(m, &columns));
 
+	m->unrepeatable += !one || wish.only;
 	t.quotient = wish.merged && columns.n == 1 && columns.columns->quotient;
 	t.fraction = columns.n == 1 && columns.columns->fraction;
 	if (!one && !only) /* my_only gives MySQL's error if there are more rows */

@@ -8,7 +8,7 @@
 
 #define DEPTH_MAX 4000 /* far more than SQLite parses */
 
-enum kind { FORM, LIST, SQL, NAME, TEXT, BLOB, NUMBER };
+enum kind { FORM, LIST, SLOT, SQL, NAME, TEXT, BLOB, NUMBER };
 
 struct term_link {
 	struct term_link *next;
@@ -17,12 +17,17 @@ struct term_link {
 
 struct term {
 	enum kind kind;
+	bool printed;	  /* of a slot */
 	const char *form; /* of a list: its separator */
 	union {
 		struct slice bytes;
 		int64_t number;
 		struct {
 			struct term_link *first, *last;
+		};
+		struct {
+			const struct term *content;
+			uint64_t tables;
 		};
 	};
 	const struct term *operands[];
@@ -125,6 +130,50 @@ void term_clear(struct term *list)
 		list->first = NULL;
 }
 
+struct term *term_slot(struct emit *m, const struct term *content, uint64_t tables)
+{
+	return make(m, &(struct term){.kind = SLOT, .content = content, .tables = tables}, 0);
+}
+
+void term_fill(struct term *slot, const struct term *content)
+{
+	if (slot)
+		slot->content = content;
+}
+
+const struct term *term_content(const struct term *t)
+{
+	return t && t->kind == SLOT ? t->content : t;
+}
+
+bool term_was_printed(const struct term *slot)
+{
+	return !slot || slot->printed;
+}
+
+static uint64_t tables_within(struct emit *m, const struct term *t, unsigned depth)
+{
+	uint64_t tables = 0;
+
+	if (!t)
+		return 0;
+	emit_spend(m, 1);
+	if (depth == DEPTH_MAX || !emit_ok(m))
+		return UINT64_MAX;
+	if (t->kind == SLOT)
+		return t->tables | tables_within(m, t->content, depth + 1);
+	for (size_t i = t->kind == FORM ? count_places(t->form) : 0; i-- > 0;)
+		tables |= tables_within(m, t->operands[i], depth + 1);
+	for (const struct term_link *l = t->kind == LIST ? t->first : NULL; l; l = l->next)
+		tables |= tables_within(m, l->term, depth + 1);
+	return tables;
+}
+
+uint64_t term_tables(struct emit *m, const struct term *t)
+{
+	return tables_within(m, t, 0);
+}
+
 const struct term *term_series(struct emit *m, const char *form, uint32_t first, uint32_t n)
 {
 	struct term *list = term_list(m, ",");
@@ -162,6 +211,11 @@ static void put(struct emit *m, const struct term *t, unsigned depth)
 			put(m, l->term, depth + 1);
 			emit_put(m, l->next ? t->form : "");
 		}
+		break;
+	case SLOT:
+		((struct term *)t)->printed = true;
+		m->unrepeatable += t->tables != 0; /* term_tables() cannot see into the text */
+		put(m, t->content, depth + 1);
 		break;
 	case SQL:
 		emit_slice(m, t->bytes);

@@ -29,6 +29,14 @@ const struct term *term_unsigned(struct emit *m, uint64_t v); /* as SQLite holds
 struct term *term_list(struct emit *m, const char *separator);
 void term_add(struct emit *m, struct term *list, const struct term *t);
 void term_clear(struct term *list);
+/* A place whose content, which may be empty, can be replaced after it has become an operand.
+ * `tables` has the bits (optimizer/block.h) of those that it names itself. */
+struct term *term_slot(struct emit *m, const struct term *content, uint64_t tables);
+void term_fill(struct term *slot, const struct term *content);
+const struct term *term_content(const struct term *t); /* t itself, if it is no slot */
+/* Has text been made of the slot, which filling it would no longer change? */
+bool term_was_printed(const struct term *slot);
+uint64_t term_tables(struct emit *m, const struct term *t); /* those of all slots within it */
 /* `form` with each of n numbers from `first` on, separated by commas. */
 const struct term *term_series(struct emit *m, const char *form, uint32_t first, uint32_t n);
 

@@ -20,7 +20,7 @@ bool bounds_apply(const struct select *s)
 	       !ast_find(x, AST_LOCK) && !ast_find(s->x, AST_LOCK) && s->scope.tables;
 }
 
-static bool is_base(const struct scope_column *c)
+bool bounds_is_base(const struct scope_column *c)
 {
 	return c->table && c->column && !c->inner && !c->as.p && !c->table->is_view &&
 	       !(c->flags & MY_FREE) && !c->column->sqlite.p &&
@@ -33,7 +33,7 @@ struct base bounds_base(struct select *s, const struct ast *x)
 
 	if (x && x->kind == AST_COLUMN)
 		c.column = scope_column(s->m, &s->scope, x, &c.table);
-	return c.column && is_base(c.column) ? c : (struct base){0};
+	return c.column && bounds_is_base(c.column) ? c : (struct base){0};
 }
 
 struct base bounds_base_of_by(struct select *s, const struct ast *by)

@@ -41,6 +41,8 @@ struct reach {
 /* May these optimizations be used? Only in a query without locks whose SQL is not stored, and not
  * if it may run on a node of release 0.2.0 (emit_is_legacy). */
 bool bounds_apply(const struct select *s);
+/* Is it a column of a base table, which has MySQL's rules? */
+bool bounds_is_base(const struct scope_column *c);
 struct base bounds_base(struct select *s, const struct ast *x);
 /* The column that a key of ORDER BY or GROUP BY means. */
 struct base bounds_base_of_by(struct select *s, const struct ast *by);

@@ -3,6 +3,8 @@
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/optimizer/block.h"
+#include "agent/planner/optimizer/simplify.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/routine/compile.h"
 #include "agent/planner/show/schema.h"
@@ -13,6 +15,7 @@ struct from_part {
 	struct scope_table *first; /* and all behind it */
 	struct scope_seen *seen;
 	uint32_t seen_n;
+	struct source *source; /* for the optimizer; NULL: it cannot use this part */
 };
 
 struct from {
@@ -110,7 +113,10 @@ static struct from_part named(struct from *f, const struct plan_columns *columns
 	struct scope_table *t = scope_of_columns(f->m, columns, alias);
 
 	avoid_hiding(f, t);
-	return add(f, t, t ? TERM(f->m, "% AS %", term, scope_alias(f->m, t)) : NULL);
+	struct source *source = block_table(f->scope->block, t, term);
+	struct from_part p = add(f, t, t ? TERM(f->m, "% AS %", term, scope_alias(f->m, t)) : NULL);
+	p.source = source;
+	return p;
 }
 
 static struct from_part cte(struct from *f, const struct scope_cte *c, const struct ast *alias)
@@ -119,9 +125,13 @@ static struct from_part cte(struct from *f, const struct scope_cte *c, const str
 
 	if (!c->ready)
 		emit_uncovered(f->m);
-	return named(f, &c->columns,
-		     c->with ? TERM(f->m, "(%SELECT * FROM %)", c->with, name) : name,
-		     alias ? alias->text : c->name);
+	f->m->unrepeatable += !c->repeatable;
+	struct from_part p = named(f, &c->columns,
+				   c->with ? TERM(f->m, "(%SELECT * FROM %)", c->with, name) : name,
+				   alias ? alias->text : c->name);
+	if (p.first)
+		p.first->shared = c->shared;
+	return p;
 }
 
 static struct slice database_of(const struct emit *m, const struct ast *table)
@@ -204,10 +214,13 @@ static struct from_part stored(struct from *f, const struct ast *x, struct slice
 		table->as = term_print(m, TERM(m, "%.%", table->database, table->name));
 	}
 	avoid_hiding(f, table);
+	struct source *for_block = block_table(f->scope->block, table, term);
 	if (table->as.n || expands || unborn || nested || alias.n)
 		term = TERM(m, "% AS %", term, scope_alias(m, table));
 	scope_keep_numbers(table, &selected);
-	return add(f, table, term);
+	struct from_part p = add(f, table, term);
+	p.source = for_block;
+	return p;
 }
 
 static struct from_part table(struct from *f, const struct ast *x)
@@ -261,16 +274,39 @@ static struct from_part derived(struct from *f, const struct ast *x)
 	return named(f, &columns, TERM(m, "(%)", query), name);
 }
 
+static struct conjunct **conjuncts_of(const struct from_part *p)
+{
+	return p->source ? &p->source->on : NULL;
+}
+
 static const struct term *equal(struct emit *m, const struct scope_seen *a,
-				const struct scope_seen *b, const struct ast *place)
+				const struct scope_seen *b, const struct ast *place,
+				struct conjunct **list)
 {
 	struct ast *left = scope_column_node(m, a->table, a->column, place);
-	struct ast is = {
-		.kind = AST_OP, .word = S_EQ, .at = place->at, .n = place->n, .first = left};
+	struct ast *is = emit_memory(m, sizeof *is);
 
-	if (!left || !(left->next = scope_column_node(m, b->table, b->column, place)))
+	if (!is || !left || !(left->next = scope_column_node(m, b->table, b->column, place)))
 		return NULL;
-	return resolve_truth(m, &is).term;
+	*is = (struct ast){
+		.kind = AST_OP, .word = S_EQ, .at = place->at, .n = place->n, .first = left};
+	return block_resolve_on(m, is, list);
+}
+
+/* The scope of an ON, which the optimizer needs later. NULL: no memory. */
+static struct scope *on_scope(struct from *f, struct scope_table *tables)
+{
+	struct scope *scope = emit_memory(f->m, sizeof *scope);
+	const struct scope_table *last = tables;
+
+	while (last && last->next)
+		last = last->next;
+	if (scope)
+		*scope = (struct scope){.outer = f->scope->outer,
+					.tables = tables,
+					.last = last,
+					.clause = CLAUSE_ON};
+	return scope;
 }
 
 static struct scope_seen *find(struct from *f, const struct from_part *p, struct slice name,
@@ -320,7 +356,6 @@ static void merge(struct from *f, const struct ast *join, const struct from_part
 	struct emit *m = f->m;
 	const struct ast *using = ast_find(join, AST_USING);
 	struct scope_seen *seen = emit_memory(m, (a->seen_n + b->seen_n) * sizeof *seen);
-	struct scope scope = {.outer = f->scope->outer, .tables = a->first, .clause = CLAUSE_ON};
 	const struct scope *outer = m->scope;
 	struct term *tests = term_list(m, " AND ");
 	const struct from_part *first = join->word == W_RIGHT ? b : a, *second = first == a ? b : a;
@@ -330,7 +365,7 @@ static void merge(struct from *f, const struct ast *join, const struct from_part
 		find(f, a, x->text, true);
 		find(f, b, x->text, true);
 	}
-	m->scope = &scope;
+	m->scope = on_scope(f, a->first);
 	for (uint32_t i = 0; i < first->seen_n && seen && emit_ok(m); i++) {
 		const struct scope_seen *own = &first->seen[i], *other;
 		const struct my_column *column = own->column->column;
@@ -342,7 +377,7 @@ static void merge(struct from *f, const struct ast *join, const struct from_part
 			continue;
 		if (m->c->session->variables->defaults.compat && !m->views)
 			find(f, first, own->column->name, true); /* it must be the only one */
-		term_add(m, tests, equal(m, own, other, join));
+		term_add(m, tests, equal(m, own, other, join, conjuncts_of(ret_part)));
 		seen[n++] = *own;
 	}
 	m->scope = outer;
@@ -367,18 +402,19 @@ static void see_both(struct from *f, const struct from_part *a, const struct fro
 		seen[ret_part->seen_n++] = i < a->seen_n ? a->seen[i] : b->seen[i - a->seen_n];
 }
 
-static void on(struct from *f, const struct ast *x, struct from_part *p)
+static void on(struct from *f, struct ast *x, struct from_part *p)
 {
 	struct emit *m = f->m;
-	struct scope scope = {.outer = f->scope->outer,
-			      .tables = p->first,
-			      .seen = p->seen,
-			      .seen_n = p->seen_n,
-			      .clause = CLAUSE_ON};
+	struct scope *scope = on_scope(f, p->first);
 	const struct scope *outer = m->scope;
 
-	m->scope = &scope;
-	p->term = TERM(m, "% ON %", p->term, resolve_truth(m, x->first));
+	if (!scope)
+		return;
+	scope->seen = p->seen;
+	scope->seen_n = p->seen_n;
+	m->scope = scope;
+	simplify_condition(m, x);
+	p->term = TERM(m, "% ON %", p->term, block_resolve_on(m, x->first, conjuncts_of(p)));
 	m->scope = outer;
 }
 
@@ -402,16 +438,18 @@ static struct from_part operand(struct from *f, const struct ast *x, bool apart,
 static struct from_part join(struct from *f, const struct ast *x)
 {
 	struct emit *m = f->m;
-	const struct ast *condition = ast_find(x, AST_ON);
+	struct ast *condition = ast_find(x, AST_ON);
 	bool turned = x->word == W_RIGHT;
-	const char *how = x->word == W_STRAIGHT_JOIN	? " CROSS JOIN "
-			  : x->word == W_LEFT || turned ? " LEFT JOIN "
-							: " JOIN ";
+	enum source_kind kind = x->word == W_STRAIGHT_JOIN    ? SOURCE_CROSS
+				: x->word == W_LEFT || turned ? SOURCE_LEFT
+							      : SOURCE_INNER;
 	struct from_part a = operand(f, x->first, turned, turned);
 	struct from_part b = operand(f, x->first->next, !turned, x->word == W_LEFT);
+	const struct from_part *left = turned ? &b : &a, *right = turned ? &a : &b;
 	struct from_part both = {
-		.term = TERM(m, "%%%", turned ? b.term : a.term, how, turned ? a.term : b.term),
-		.first = a.first};
+		.term = TERM(m, "%%%", left->term, block_join_word(kind), right->term),
+		.first = a.first,
+		.source = block_join(f->scope->block, kind, left->source, right->source)};
 
 	if (!emit_ok(m))
 		return both;
@@ -470,9 +508,12 @@ const struct term *from_resolve(struct emit *m, const struct ast *from, struct s
 		term_add(m, list, next.term);
 		if (f.merges && emit_ok(m))
 			see_both(&f, &all, &next, &both);
+		both.source = x == from->first ? next.source
+					       : block_join(ret_scope->block, SOURCE_COMMA,
+							    all.source, next.source);
 		all = both;
 	}
 	ret_scope->seen = all.seen;
 	ret_scope->seen_n = all.seen_n;
-	return TERM(m, " FROM %", list);
+	return block_set_from(ret_scope->block, all.source, TERM(m, " FROM %", list));
 }

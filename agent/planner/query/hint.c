@@ -72,14 +72,14 @@ const struct term *hint_if_dense(struct emit *m, struct base c, const struct ter
 		    term_name(m, c.column->name), condition);
 }
 
-const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *condition)
+const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql)
 {
 	const struct term *names = names_of(m, c);
 
 	if (!names || !fits(c.column->name))
 		return NULL;
-	return TERM(m, "(" HINT_DENSE "% %*/% AND " HINT_END "1)", names,
-		    term_name(m, c.column->name), condition);
+	return TERM(m, HINT_DENSE "% %*/%" HINT_END, names,
+		    term_name(m, c.column->name), sql);
 }
 
 /* --- keys --- */
@@ -170,24 +170,40 @@ const struct term *hint_if_many(struct select *s, struct base c, const struct te
 	return TERM(s->m, "(" HINT_MANY "% %*/1 OR " HINT_END "%)", names, h->query, condition);
 }
 
-const struct term *hint_if_few(struct select *s, const struct bounds *b, struct base outer,
-			       const struct term *beginning)
+const struct term *hint_counted(struct select *s, const struct bounds *b, unsigned *ret_query)
 {
 	struct choice c = choice_of(b, (struct base){0});
-	const struct term *names = names_of(s->m, outer);
-	const struct scope_hint *own = s->scope.hints;
 	struct emit *m = s->m;
-	struct term *where = term_list(m, " AND ");
-	unsigned query = m->names;
+	const struct scope *scope = m->scope;
+	struct term *all = term_list(m, " AND ");
 
+	*ret_query = m->names;
 	mark_keys(s, b, &c, 0, false);
+	m->scope = &s->scope;
 	for (uint32_t i = 0; i < b->n; i++)
 		if (b->of[i].on.column)
-			term_add(m, where, compare_where(m, b->of[i].x).term);
-	s->scope.hints = own;
-	return names ? TERM(m, "(" HINT_FEW "% %*/1 OR " HINT_END "% WHERE %))", names, query,
-			    beginning, where)
+			term_add(m, all, compare_where(m, b->of[i].x).term);
+	m->scope = scope;
+	return all;
+}
+
+const struct term *hint_if_few(struct emit *m, unsigned query, struct base c,
+			       const struct term *condition)
+{
+	const struct term *names = names_of(m, c);
+
+	return names ? TERM(m, "(" HINT_FEW "% %*/1 OR " HINT_END "%)", names, query, condition)
 		     : NULL;
+}
+
+const struct term *hint_if_rare(struct select *s, struct base c, const struct term *condition)
+{
+	struct emit *m = s->m;
+	unsigned query = m->names++;
+
+	return hint_if_few(m, query, c,
+			   TERM(m, HINT_KEY "% % 1 % 0*/%" HINT_END, names_of(m, c), query,
+				rows_wanted(s), condition));
 }
 
 static bool has_extreme(const struct ast *x)

@@ -33,14 +33,16 @@ struct typed hint_put(struct emit *m, const struct ast *x, struct typed t);
 
 /* A condition that is `condition` if the column has many rows for each value, and else true. */
 const struct term *hint_if_dense(struct emit *m, struct base c, const struct term *condition);
-/* The other way round: true if it has many. */
-const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *condition);
+/* Any SQL, which is omitted if it has many. */
+const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql);
 /* `condition` if the keys that hint_keys() has marked find many rows, and else true; or NULL. */
 const struct term *hint_if_many(struct select *s, struct base c, const struct term *condition);
-/* `beginning` lacks only a subquery's WHERE and closing parenthesis; the bounds of `s` become that
- * WHERE. The result is this condition if they have fewer rows than `outer`'s table, and else true.
- */
-const struct term *hint_if_few(struct select *s, const struct bounds *b, struct base outer,
-			       const struct term *beginning);
+/* The bounds of a subquery, marked so that the store counts the rows that its keys find. */
+const struct term *hint_counted(struct select *s, const struct bounds *b, unsigned *ret_query);
+/* `condition` if that count is below the number of rows in the column's table, and else true. */
+const struct term *hint_if_few(struct emit *m, unsigned query, struct base c,
+			       const struct term *condition);
+/* `condition` if an index on the column finds few rows by it, and else true. */
+const struct term *hint_if_rare(struct select *s, struct base c, const struct term *condition);
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/planner/query/queries.h"
 
 #include "agent/planner/expr/function.h"
+#include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/query/locking.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/union.h"
@@ -72,8 +73,9 @@ static struct slice cte_alias(struct emit *m, const struct scope_cte *outer, str
 }
 
 /* Its queries are known to those behind them, and with RECURSIVE to themselves. */
-static const struct term *with_clause(struct emit *m, const struct ast *with, bool materialized)
+static const struct term *with_clause(struct emit *m, const struct ast *whole, bool materialized)
 {
+	const struct ast *with = ast_find(whole, AST_WITH);
 	const struct scope_cte *outer = m->ctes;
 	bool recursive = with->flags & AST_F_RECURSIVE;
 	struct term *list = term_list(m, ", ");
@@ -93,11 +95,15 @@ static const struct term *with_clause(struct emit *m, const struct ast *with, bo
 		/* In SQLite, ORDER BY would control the order of the recursion itself. */
 		if (c->recursive && ast_find(c->query, AST_ORDER))
 			emit_uncovered(m);
+		struct effects effects = block_watch_effects(m);
 		const struct term *query =
 			queries_resolve_apart(m, c->query, c->names, m->scope, true, &c->columns);
+		c->repeatable = block_had_no_effects(m, effects) && !m->scope;
+		emit_spend(m, whole->n / 8);
+		c->shared = materialized || queries_uses(whole, c->name) > 1;
 		term_add(m, list,
 			 TERM(m, "% AS %(%)", term_name(m, c->as),
-			      materialized ? "MATERIALIZED " : "", query));
+			      materialized ? "MATERIALIZED " : rule_merge_cte(m, c), query));
 		c->ready = true;
 		m->ctes = c;
 	}
@@ -117,7 +123,7 @@ void queries_around(struct emit *m, const struct ast *x,
 		plan(m, x);
 		return;
 	}
-	const struct term *clause = with_clause(m, with, true);
+	const struct term *clause = with_clause(m, x, true);
 	for (const struct scope_cte *c = m->ctes; c != outer; c = c->next) {
 		bool is_target =
 			target->kind == AST_TABLE && !target->next && queries_uses(target, c->name);
@@ -254,7 +260,7 @@ const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const
 	const char *lock = locking_note(m, x);
 
 	*ret_columns = (struct plan_columns){0};
-	const struct term *before = with ? with_clause(m, with, false) : NULL;
+	const struct term *before = with ? with_clause(m, x, false) : NULL;
 	x = x->kind == AST_TABLE_QUERY ? select_of_table(m, x)
 	    : x->kind == AST_VALUES    ? union_of_values(m, x)
 				       : x;
@@ -263,6 +269,9 @@ const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const
 					   ? resolve_renamed(m, x, *w, ret_columns)
 					   : resolve_body(m, x, w, ret_columns);
 	m->ctes = ctes;
+	/* The optimizer must not take the SELECT for the whole query. */
+	if (ret_columns->select && (with || x->kind == AST_COMPOUND))
+		ret_columns->select->scope.block = NULL;
 	if (!emit_ok(m))
 		*ret_columns = (struct plan_columns){0};
 	return TERM(m, "%%%", lock, before, query);

@@ -33,6 +33,7 @@ struct scope_cte {
 	const struct ast *query, *names;
 	struct plan_columns columns;
 	bool ready;
+	bool repeatable, shared; /* for the optimizer: optimizer/block.h, and scope_table.shared */
 	bool recursive;		 /* it names itself */
 	const struct term *with; /* of UPDATE or DELETE: the WITH clause, which each use repeats */
 };

@@ -4,6 +4,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/optimizer/block.h"
 
 #define PARTS_MAX 8  /* of AND and OR, whose bounds are put together */
 #define HEIGHT_MAX 6 /* of an OR that is looked into */
@@ -302,7 +303,7 @@ const struct term *range_where(struct emit *m, struct scope *scope, const struct
 	struct range_key k;
 
 	scope->where = condition;
-	const struct term *all = compare_where(m, condition).term;
+	const struct term *all = block_resolve_where(m, condition);
 	for (const struct scope_table *t = scope->tables; t; t = t->next) {
 		for (uint32_t i = 0; i < t->columns_n; i++) {
 			if (!key_of(m, t, &t->columns[i], &k))

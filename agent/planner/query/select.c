@@ -3,13 +3,14 @@
 #include "agent/planner/access.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/optimizer/simplify.h"
 #include "agent/planner/query/clustered.h"
 #include "agent/planner/query/from.h"
 #include "agent/planner/query/hint.h"
 #include "agent/planner/query/keyset.h"
 #include "agent/planner/query/locking.h"
 #include "agent/planner/query/narrow.h"
-#include "agent/planner/query/semijoin.h"
 
 #define SORTED_MAX 1000 /* presorted() calls: each resolves its items twice; they may nest */
 
@@ -110,16 +111,10 @@ static const struct term *searched(struct select *s, const struct ast *where, bo
 	hint_keys(s, b);
 	hint_words(s, b);
 
-	struct semijoin semijoin = {s, b, NULL};
-	s->scope.semijoin = &semijoin;
 	const struct term *test = first_where(m, &s->scope, &s->first, where);
-	s->scope.semijoin = NULL;
 	test = both(m, both(m, test, hint_joins(s, b)), keyset_bound(s, b));
-	if (m->warns || m->d->deferred_n || m->wanted) /* it must be evaluated only once */
-		return test;
-	test = both(m, both(m, test, semijoin.implied), semijoin_inner(s, b));
-	if (from_warns)
-		return test;
+	if (m->warns || m->d->deferred_n || m->wanted || from_warns)
+		return test; /* it must be evaluated only once */
 	const struct term *narrow = narrow_groups(s, b, test);
 	narrow = narrow ? narrow : narrow_order(s, b, test);
 	m->undescribed |= narrow != NULL;
@@ -129,13 +124,14 @@ static const struct term *searched(struct select *s, const struct ast *where, bo
 /* Without groups, `having` is a second condition, which knows the items' names. */
 static const struct term *where_of(struct select *s, const struct ast *having)
 {
-	const struct ast *where = ast_find(s->x, AST_WHERE);
+	struct ast *where = ast_find(s->x, AST_WHERE);
 	struct emit *m = s->m;
 	bool skips = locking_skips(m, s->x);
 
 	s->scope.grouped = NULL;
 	s->scope.allows_aggregates = false;
 	s->scope.clause = CLAUSE_WHERE;
+	simplify_condition(m, where);
 	if (!skips) /* first.h would count the locked rows among the first ones */
 		s->first = first_of_select(s);
 	/* Only warnings from ON, not those from select items, forbid evaluating WHERE twice. */
@@ -154,7 +150,7 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 	if (skips)
 		all = TERM(m, all ? "(%) AND %" : "%%", all, locking_unlocked(m, s->x, &s->scope));
 	s->scope.items_first = false;
-	return all ? TERM(m, " WHERE %", all) : NULL;
+	return block_set_where(m, s->scope.block, all);
 }
 
 const struct ast *select_window_base(const struct ast *select, const struct ast *window)
@@ -224,7 +220,7 @@ static const struct term *clauses_of(struct select *s)
 	struct term *all = term_list(m, "");
 
 	term_add(m, all, s->where = where_of(s, grouped ? NULL : having));
-	term_add(m, all, sort_group(s, ast_find(s->x, AST_GROUP)));
+	term_add(m, all, block_set_group(s->scope.block, sort_group(s, ast_find(s->x, AST_GROUP))));
 	full_group_check(s);
 	see_groups(s);
 	const struct term *windows = windows_of(s);
@@ -264,7 +260,8 @@ static const struct term *presorted(struct select *s, const struct term *from)
 static void describe(struct select *s)
 {
 	const struct ast *x = s->x;
-	struct access_scan scan = {.scope = &s->scope, .from = s->from, .where = s->where};
+	struct access_scan scan = {
+		.scope = &s->scope, .from = s->from, .where = term_content(s->where)};
 
 	if (s->wish.rolled || sort_has_ties(s) || ast_find(x, AST_HAVING))
 		return;
@@ -282,6 +279,8 @@ static const struct term *resolve_parts(struct select *s)
 	const struct ast *tables = ast_find(s->x, AST_FROM);
 	struct emit *m = s->m;
 	const struct view_rows *rows = m->view_rows;
+	struct block *block = tables && !rows ? block_new(m, s->x, &s->scope) : NULL;
+	struct effects effects = block_watch_effects(m);
 	const struct term *from =
 		tables && tables->first ? from_resolve(m, tables, &s->scope) : NULL;
 
@@ -289,8 +288,10 @@ static const struct term *resolve_parts(struct select *s)
 	m->scope = &s->scope;
 	see_groups(s);
 	select_items(s);
-	if (!emit_ok(m) || s->wish.bare)
+	if (!emit_ok(m) || s->wish.bare) {
+		block_had_no_effects(m, effects);
 		return s->list;
+	}
 
 	uint32_t keys_n = outer_keys(s);
 	if (s->wish.rolled)
@@ -307,6 +308,7 @@ static const struct term *resolve_parts(struct select *s)
 	const struct term *query =
 		TERM(m, "SELECT %%%%%%", s->x->flags & AST_F_DISTINCT ? "DISTINCT " : "",
 		     s->wish.lead, s->list, s->extra, sorted ? NULL : from, rest);
+	optimizer_run(block, block_had_no_effects(m, effects));
 	if (!emit_ok(m) || sorted)
 		return query;
 	if (s->x == m->statement)

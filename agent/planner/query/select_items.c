@@ -274,7 +274,7 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 		t.term = TERM(m, "iif(count(*)<0,NULL,%)", t);
 
 	/* SQLite names a column after itself; everything else needs an alias. */
-	bool has_name = t.term == s->resolved[i].term && t.column && t.bare &&
+	bool has_name = t.term == s->resolved[i].term && t.column && t.bare && !t.column->slot &&
 			slice_eq_nocase(name, t.column->name);
 	const struct term *alias = s->wish.rolled ? TERM(m, " AS `%`", i + 1)
 				   : s->wish.named && !has_name

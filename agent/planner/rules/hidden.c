@@ -138,6 +138,15 @@ static bool is_same(struct emit *m, const struct scope_table *t, const struct as
 	return !x && !key;
 }
 
+bool hidden_is_generated_by(struct emit *m, const struct scope_table *t, const struct my_column *c,
+			    const struct ast *x)
+{
+	struct slice sql;
+	const struct ast *key = define_parse_expression(m, c->generated, &sql);
+
+	return key && is_same(m, t, x, key);
+}
+
 static bool has_outer_join(const struct ast *x)
 {
 	bool has = x && x->kind == AST_JOIN && (x->word == W_LEFT || x->word == W_RIGHT);
@@ -150,7 +159,6 @@ static bool has_outer_join(const struct ast *x)
 const struct ast *hidden_for(struct emit *m, const struct ast *x)
 {
 	const struct scope *s = m->scope;
-	struct slice sql;
 
 	if (!m->has_hidden || !s || s->clause != CLAUSE_WHERE || m->locals || m->function_limit ||
 	    !x->first)
@@ -158,11 +166,8 @@ const struct ast *hidden_for(struct emit *m, const struct ast *x)
 	for (const struct scope_table *t = s->tables; t; t = t->next) {
 		for (const struct scope_column *c = t->columns; c < t->columns + t->columns_n;
 		     c++) {
-			const struct ast *key =
-				c->column && my_column_is_hidden(c->column)
-					? define_parse_expression(m, c->column->generated, &sql)
-					: NULL;
-			if (!key || !is_same(m, t, x, key) ||
+			if (!c->column || !my_column_is_hidden(c->column) ||
+			    !hidden_is_generated_by(m, t, c->column, x) ||
 			    has_outer_join(m->select ? m->select : m->statement))
 				continue;
 			struct ast *name = emit_memory(m, 2 * sizeof *name);

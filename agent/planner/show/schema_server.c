@@ -1,5 +1,6 @@
 /* The rows about the server, its databases and the session. */
 #include "agent/planner/ddl/database.h"
+#include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/show/schema.h"
 #include "common/mysql/zone.h"
@@ -239,6 +240,17 @@ static void put_status(struct schema_rows *r, const char *name, uint64_t value)
 	schema_word(r, text);
 }
 
+static void put_rewrites(struct schema_rows *r, uint32_t rewrites)
+{
+	size_t at = r->m->out->len;
+
+	optimizer_put_names(rewrites, r->m->out);
+	struct slice names = emit_take(r->m, at);
+	schema_row(r);
+	schema_word(r, "Last_query_rewrites");
+	schema_text(r, names.n ? names : slice_str(""));
+}
+
 void schema_status(struct schema_rows *r)
 {
 	static const char *const commands[COUNTED_N] = {"Com_begin",  "Com_commit",   "Com_delete",
@@ -256,6 +268,7 @@ void schema_status(struct schema_rows *r)
 	for (unsigned i = 0; i < COUNTED_N; i++)
 		put_status(r, commands[i], counted.commands[i]);
 	put_status(r, "Connections", counted.connections_all);
+	put_rewrites(r, s->last_rewrites);
 	put_status(r, "Max_used_connections", counted.connections_most);
 	put_status(r, "Open_tables", counted.open_tables);
 	put_status(r, "Opened_tables", counted.opened_tables);

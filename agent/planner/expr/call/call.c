@@ -478,6 +478,9 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	t.term = weights ? TERM(m, "%_by(%,%)", c->becomes, weights, list)
 			 : TERM(m, "%(%)", c->becomes, list);
 	t = call_length(m, x, given, emit_may_correct(m) ? corrected_call(m, x, c, list, t) : t);
+	const struct term *cases =
+		call_is(x, "FIELD") && emit_may_correct(m) ? call_many_field(m, given) : NULL;
+	t.term = cases ? cases : t.term;
 	m->warns |= t.type.length == PLAN_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
 	return t;
 }

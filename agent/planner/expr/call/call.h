@@ -30,6 +30,8 @@ struct typed call_length(struct emit *m, const struct ast *x, struct operands ar
 /* --- call_many.c --- */
 /* The arguments of a function that knows agent/store/functions/many.h. */
 const struct term *call_many(struct emit *m, struct operands arguments);
+/* FIELD of an integer column and many integers as a CASE, which is far faster; or NULL. */
+const struct term *call_many_field(struct emit *m, struct operands arguments);
 /* Merges many nested REPLACE calls into one with all their pairs; NULL if not such a chain. */
 const struct ast *call_many_replaces(struct emit *m, const struct ast *x);
 

@@ -5,6 +5,8 @@
 #define MANY_MAX 16000	  /* through my_many */
 /* Up to this many nested REPLACE calls are not merged, so their result lengths are computed. */
 #define REPLACES_FEW 8
+#define FIELDS_FEW 16
+#define EXACT_DIGITS 15 /* FIELD compares doubles */
 
 static_assert(MANY_MAX <= ARGUMENTS_MAX * ARGUMENTS_MAX, "two levels hold them all");
 
@@ -23,6 +25,21 @@ const struct term *call_many(struct emit *m, struct operands all)
 		term_add(m, groups, TERM(m, "my_many(%)", operands_list(m, group)));
 	}
 	return TERM(m, "my_many(%)", groups);
+}
+
+const struct term *call_many_field(struct emit *m, struct operands all)
+{
+	if (all.n <= FIELDS_FEW || !typed_is_kept(all.of[0]) || !my_type_whole(all.of[0].type))
+		return NULL;
+
+	struct term *cases = term_list(m, "");
+	for (uint32_t i = 1; i < all.n; i++) {
+		const struct ast *x = all.of[i].node;
+		if (!x || x->kind != AST_INTEGER || x->text.n > EXACT_DIGITS)
+			return NULL;
+		term_add(m, cases, TERM(m, " WHEN % THEN %", all.of[i], i));
+	}
+	return TERM(m, "CASE %% ELSE 0 END", all.of[0], cases);
 }
 
 static bool is_replace(const struct ast *x)

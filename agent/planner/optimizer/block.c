@@ -1,0 +1,373 @@
+#include "agent/planner/optimizer/block.h"
+
+#include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/operator.h"
+#include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/query/hint.h"
+#include "agent/planner/query/select.h"
+
+/* --- building --- */
+
+struct block *block_new(struct emit *m, const struct ast *x, struct scope *scope)
+{
+	struct block *b = optimizer_is_on(m) && m->optimizer.tables_n < OPTIMIZER_TABLES_MAX
+				  ? emit_memory(m, sizeof *b)
+				  : NULL;
+	struct block *parent = scope->outer ? scope->outer->block : NULL;
+
+	if (!(scope->block = b))
+		return NULL;
+	*b = (struct block){.m = m,
+			    .x = x,
+			    .scope = scope,
+			    .select = scope->select,
+			    .outer_tables = (UINT64_C(2) << m->optimizer.tables_n) - 1};
+	if (parent) {
+		b->next = parent->subqueries;
+		parent->subqueries = b;
+	}
+	return b;
+}
+
+struct source *block_table(struct block *b, struct scope_table *t, const struct term *body)
+{
+	if (!b || !t || ++b->m->optimizer.tables_n > OPTIMIZER_TABLES_MAX)
+		return NULL;
+
+	struct emit *m = b->m;
+	struct source *s = emit_memory(m, sizeof *s);
+
+	t->bit = UINT64_C(1) << m->optimizer.tables_n;
+	t->alias = term_slot(m, term_name(m, t->as.n ? t->as : t->name), t->bit);
+	for (uint32_t i = 0; t->select && i < t->columns_n; i++) {
+		struct scope_column *c = (struct scope_column *)&t->columns[i];
+		c->slot = term_slot(m, scope_term(m, t, c), 0);
+	}
+	if (s)
+		*s = (struct source){.table = t, .body = body};
+	return s;
+}
+
+struct source *block_join(struct block *b, enum source_kind kind, struct source *left,
+			  struct source *right)
+{
+	struct source *s = left && right ? emit_memory(b->m, sizeof *s) : NULL;
+
+	if (s)
+		*s = (struct source){.kind = kind, .left = left, .right = right};
+	return s;
+}
+
+const char *block_join_word(enum source_kind kind)
+{
+	static const char *const words[] = {[SOURCE_COMMA] = ", ",
+					    [SOURCE_INNER] = " JOIN ",
+					    [SOURCE_CROSS] = " CROSS JOIN ",
+					    [SOURCE_LEFT] = " LEFT JOIN "};
+
+	return words[kind];
+}
+
+struct effects block_watch_effects(struct emit *m)
+{
+	struct effects before = {m->unrepeatable, m->warns};
+
+	m->warns = false;
+	return before;
+}
+
+bool block_had_no_effects(struct emit *m, struct effects before)
+{
+	bool none = !m->warns && m->unrepeatable == before.unrepeatable;
+
+	m->warns |= before.warns;
+	return none;
+}
+
+static void find_link(struct emit *m, struct conjunct *c)
+{
+	const struct ast *x = c->x;
+
+	if (x->kind != AST_OP || x->word != S_EQ || x->first->kind != AST_COLUMN ||
+	    x->first->next->kind != AST_COLUMN)
+		return;
+	struct base a = block_column(m, c->scope, x->first);
+	struct base b = block_column(m, c->scope, x->first->next);
+	if (block_are_alike(a, b)) {
+		c->link[0] = a;
+		c->link[1] = b;
+	}
+}
+
+/* Resolves one conjunct, and appends it to the scope's. Its mark for the store (query/hint.h) stays
+ * outside of its slot, so that copies have none. */
+static struct typed record(struct emit *m, const struct ast *x, resolver *how)
+{
+	struct scope *scope = (struct scope *)m->scope;
+	const struct scope_hint *hints = scope->hints;
+	struct effects effects = block_watch_effects(m);
+
+	scope->hints = NULL;
+	struct typed t = how(m, x);
+	scope->hints = hints;
+	bool repeatable = block_had_no_effects(m, effects);
+	struct conjunct *c = emit_memory(m, sizeof *c);
+	if (!c || !emit_ok(m))
+		return t;
+	*c = (struct conjunct){
+		.x = x, .scope = scope, .term = term_slot(m, t.term, 0), .repeatable = repeatable};
+	find_link(m, c);
+	*scope->conjuncts_end = c;
+	scope->conjuncts_end = &c->next;
+	return hint_put(m, x, typed_with(t, c->term));
+}
+
+static struct typed record_on(struct emit *m, const struct ast *x)
+{
+	return record(m, x, resolve_truth);
+}
+
+static struct typed record_where(struct emit *m, const struct ast *x)
+{
+	return record(m, x, compare_where);
+}
+
+static const struct term *record_all(struct emit *m, const struct ast *x, resolver *how,
+				     struct conjunct **list)
+{
+	while (*list)
+		list = &(*list)->next;
+	((struct scope *)m->scope)->conjuncts_end = list;
+	return (x->kind == AST_OP && x->word == W_AND ? operator_logic(m, x, how) : how(m, x)).term;
+}
+
+const struct term *block_resolve_on(struct emit *m, const struct ast *x, struct conjunct **list)
+{
+	return list ? record_all(m, x, record_on, list) : resolve_truth(m, x).term;
+}
+
+const struct term *block_resolve_where(struct emit *m, const struct ast *x)
+{
+	struct block *b = m->scope->block;
+
+	return b ? record_all(m, x, record_where, &b->where) : compare_where(m, x).term;
+}
+
+const struct term *block_set_from(struct block *b, struct source *from, const struct term *clause)
+{
+	if (!b)
+		return clause;
+	b->from = from;
+	return b->from_clause = term_slot(b->m, clause, 0);
+}
+
+const struct term *block_set_group(struct block *b, const struct term *clause)
+{
+	return b && clause ? b->group_clause = term_slot(b->m, clause, 0) : clause;
+}
+
+const struct term *block_set_where(struct emit *m, struct block *b, const struct term *test)
+{
+	const struct term *clause = test ? TERM(m, " WHERE %", test) : NULL;
+
+	if (!b)
+		return clause;
+	b->test = test;
+	return b->where_clause = term_slot(m, clause, 0);
+}
+
+/* --- looking --- */
+
+uint64_t block_tables(const struct source *s)
+{
+	return s->table ? s->table->bit : block_tables(s->left) | block_tables(s->right);
+}
+
+void block_collect(const struct conjunct *list, struct conjuncts *to)
+{
+	for (; list && to->n < CONJUNCTS_MAX; list = list->next)
+		to->of[to->n++] = list;
+	to->incomplete |= list != NULL;
+}
+
+static void collect_inner(const struct source *s, struct conjuncts *to)
+{
+	if (s->table)
+		return;
+	collect_inner(s->left, to);
+	if (s->kind == SOURCE_LEFT)
+		return;
+	collect_inner(s->right, to);
+	block_collect(s->on, to);
+}
+
+void block_filters(const struct block *b, struct conjuncts *ret)
+{
+	ret->n = 0;
+	ret->incomplete = false;
+	block_collect(b->where, ret);
+	collect_inner(b->from, ret);
+}
+
+struct select block_as_select(const struct block *b)
+{
+	struct select s = b->select ? *b->select : (struct select){.m = b->m, .x = b->x};
+
+	s.scope = *b->scope;
+	s.scope.hints = NULL;
+	s.scope.items_n = 0;
+	s.scope.grouped = NULL;
+	s.scope.clause = CLAUSE_WHERE;
+	return s;
+}
+
+void block_bounds(const struct block *b, struct bounds *ret)
+{
+	struct select s = block_as_select(b);
+
+	bounds_find(&s, ast_find(b->x, AST_WHERE), ret);
+}
+
+struct block *block_of_subquery(const struct block *b, const struct ast *query)
+{
+	struct block *sub = b->subqueries;
+
+	for (; sub && sub->x != query; sub = sub->next)
+		emit_spend(b->m, 1);
+	return sub && sub->from && sub->where_clause && !ast_find(query, AST_WITH) ? sub : NULL;
+}
+
+struct base block_column(struct emit *m, const struct scope *scope, const struct ast *x)
+{
+	const struct scope_column *c = NULL;
+	const struct scope_table *t = NULL;
+
+	/* In an outer query, the name may also mean an item, or the first row of a group. */
+	for (const struct scope *s = scope; s && !c && x && x->kind == AST_COLUMN; s = s->outer) {
+		if (s != scope && (s->items_n || s->grouped))
+			break;
+		c = scope_column(m, s, x, &t);
+	}
+	struct scope_seen origin = scope_origin(t, c);
+	if (!origin.column || !bounds_is_base(origin.column))
+		return (struct base){0};
+	return (struct base){origin.table, origin.column};
+}
+
+struct base block_group_key(const struct block *b, const struct ast *by)
+{
+	struct select s = block_as_select(b);
+
+	s.scope.grouped = b->x;
+	return bounds_base(&s, rollup_key(&s.scope, by));
+}
+
+bool block_are_alike(struct base a, struct base b)
+{
+	if (!a.column || !b.column)
+		return false;
+
+	struct my_type x = a.column->type, y = b.column->type;
+	if (my_type_whole(x) && my_type_whole(y))
+		return (x.base == MY_YEAR) == (y.base == MY_YEAR);
+	if (x.base != y.base)
+		return false;
+	if (x.base == MY_DATE || x.base == MY_DATETIME)
+		return x.scale == y.scale;
+	if (x.base == MY_BINARY || x.base == MY_VARBINARY)
+		return true;
+	return my_type_text(x) && bounds_sorts(a) && bounds_sorts(b) && x.collation == y.collation;
+}
+
+bool block_is_indexed(struct base c)
+{
+	return c.column && bounds_ordering(&(struct bounds){0}, c);
+}
+
+bool block_is_unique(struct base c)
+{
+	const struct my_table *t = c.column ? c.column->table : NULL;
+
+	for (uint32_t i = 0; t && i < t->keys_n; i++)
+		if (my_key_is_unique(&t->keys[i]) && t->keys[i].parts_n == 1 &&
+		    bounds_is_part(&t->keys[i], 0, c))
+			return true;
+	return false;
+}
+
+bool block_is_base(const struct scope_table *t)
+{
+	return t && t->stored && t->stored->ours && !t->stored->table.is_view &&
+	       my_table_column(&t->stored->table, slice_str("_rowid_")) == UINT32_MAX;
+}
+
+struct base block_seeks(const struct conjunct *c, const struct scope_table *t, uint64_t known)
+{
+	for (int i = 0; i < 2 && c->link[0].column; i++) {
+		const struct scope_table *other = c->link[!i].table;
+		if (c->link[i].table == t && other != t && (other->bit ? other->bit : 1) & known &&
+		    block_is_indexed(c->link[i]))
+			return c->link[i];
+	}
+	return (struct base){0};
+}
+
+/* --- changing --- */
+
+const struct term *block_key(struct emit *m, struct base c)
+{
+	return collate_sorted(m, resolve_column(m, c.table, c.column)).term;
+}
+
+const struct term *block_rowid(struct emit *m, const struct scope_table *t)
+{
+	return TERM(m, "%._rowid_", scope_alias(m, t));
+}
+
+const struct term *block_print_all(struct emit *m, const struct conjunct *list)
+{
+	struct term *all = term_list(m, " AND ");
+
+	for (const struct conjunct *c = list; c; c = c->next)
+		term_add(m, all, c->term);
+	return list ? all : term_number(m, 1);
+}
+
+const struct term *block_print(struct emit *m, const struct source *s)
+{
+	if (s->table)
+		return TERM(m, "% AS %", s->body, scope_alias(m, s->table));
+	const struct term *right = block_print(m, s->right);
+	if (!s->right->table && s->kind != SOURCE_COMMA)
+		right = TERM(m, "(%)", right);
+	return TERM(m, "%%%%", block_print(m, s->left), block_join_word(s->kind), right,
+		    s->on ? TERM(m, " ON %", block_print_all(m, s->on)) : NULL);
+}
+
+void block_rename(struct emit *m, const struct scope_table *t)
+{
+	term_fill(t->alias,
+		  term_name(m, term_print(m, TERM(m, "%#r%", t->name, __builtin_ctzll(t->bit)))));
+}
+
+void block_append(struct emit *m, struct conjunct **list, const struct term *condition)
+{
+	struct conjunct *c = emit_memory(m, sizeof *c);
+
+	while (*list)
+		list = &(*list)->next;
+	if ((*list = c))
+		*c = (struct conjunct){.term = term_slot(m, condition, 0), .repeatable = true};
+}
+
+void block_restrict(struct block *b, const struct term *condition)
+{
+	b->test = b->test ? TERM(b->m, "% AND %", b->test, condition) : condition;
+	term_fill(b->where_clause, TERM(b->m, " WHERE %", b->test));
+}
+
+void block_print_from(struct block *b)
+{
+	term_fill(b->from_clause, TERM(b->m, " FROM %", block_print(b->m, b->from)));
+}

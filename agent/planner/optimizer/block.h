@@ -1,0 +1,133 @@
+/* A query block: the FROM and WHERE of one SELECT, UPDATE or DELETE, as the rules of optimizer.h
+ * see them. It is built while they are resolved.
+ *
+ * The statement's terms contain the block's clauses, its conjuncts and the names of its tables as
+ * slots (expr/term.h). So a rule changes the SQL by filling those, without resolving anything
+ * again.
+ *
+ * Each table of a statement has a bit, in the order of their resolution, and sets of tables are
+ * masks. Bit 0 stands for any table that is in no block.
+ */
+#ifndef DROVER_AGENT_PLANNER_OPTIMIZER_BLOCK_H
+#define DROVER_AGENT_PLANNER_OPTIMIZER_BLOCK_H
+
+#include "agent/planner/expr/resolve.h"
+#include "agent/planner/query/bounds.h"
+
+#define CONJUNCTS_MAX 32
+
+/* One of the conditions that AND joins in a WHERE or an ON. */
+struct conjunct {
+	struct conjunct *next;
+	const struct ast *x; /* NULL: a rule has made it */
+	const struct scope *scope;
+	struct term *term; /* a slot */
+	/* It may be evaluated more or less often: it has no warnings, side effects or random
+	 * values, and no subquery that fails if it has several rows. */
+	bool repeatable;
+	/* If it is `a = b`, and their values are equal exactly when their index keys are. These are
+	 * columns of base tables, possibly seen through a view or derived table. */
+	struct base link[2];
+};
+
+struct conjuncts {
+	const struct conjunct *of[CONJUNCTS_MAX];
+	uint32_t n;
+	bool incomplete; /* there are more */
+};
+
+/* A table, or a join of two sources. RIGHT JOIN has become LEFT JOIN. */
+struct source {
+	enum source_kind {
+		SOURCE_TABLE,
+		SOURCE_COMMA,
+		SOURCE_INNER,
+		SOURCE_CROSS,
+		SOURCE_LEFT
+	} kind;
+	const struct scope_table *table;
+	const struct term *body; /* the table's name or query, without its alias */
+	struct source *left, *right;
+	struct conjunct *on;
+};
+
+struct block {
+	struct emit *m;
+	const struct ast *x;
+	struct scope *scope;
+	struct select *select; /* NULL: an UPDATE or DELETE */
+	struct source *from;   /* NULL: it has none, or one that the rules must leave alone */
+	struct conjunct *where;
+	uint64_t outer_tables; /* all that were resolved before its own */
+	bool repeatable;       /* as for a conjunct, of all its clauses */
+	bool is_correlated_in; /* by rule_correlate_in() */
+	/* Slots with " FROM …", " WHERE …" and " GROUP BY …", each of which may be empty. */
+	struct term *from_clause, *where_clause, *group_clause;
+	const struct term *test;	 /* the condition in where_clause */
+	struct block *subqueries, *next; /* those directly within its conditions and items */
+};
+
+/* --- building; each does the bare minimum if the block is NULL --- */
+
+/* Returns NULL if the stage is off. Otherwise it sets scope->block. */
+struct block *block_new(struct emit *m, const struct ast *x, struct scope *scope);
+/* Gives the table its bit and slots. Call it before any term names the table. */
+struct source *block_table(struct block *b, struct scope_table *t, const struct term *body);
+/* NULL if either side is. */
+struct source *block_join(struct block *b, enum source_kind kind, struct source *left,
+			  struct source *right);
+const char *block_join_word(enum source_kind kind);
+/* Resolves a condition in the current scope, and appends its conjuncts to *list. */
+const struct term *block_resolve_on(struct emit *m, const struct ast *x, struct conjunct **list);
+const struct term *block_resolve_where(struct emit *m, const struct ast *x);
+/* These return the clause for the statement. */
+const struct term *block_set_from(struct block *b, struct source *from, const struct term *clause);
+const struct term *block_set_group(struct block *b, const struct term *clause);
+const struct term *block_set_where(struct emit *m, struct block *b, const struct term *test);
+
+/* Finds out whether what is resolved between the two calls is repeatable. */
+struct effects {
+	unsigned unrepeatable;
+	bool warns;
+};
+struct effects block_watch_effects(struct emit *m);
+bool block_had_no_effects(struct emit *m, struct effects before);
+
+/* --- for the rules --- */
+
+uint64_t block_tables(const struct source *s);
+/* The conjuncts that hold for all of the block's rows: those of WHERE and of its inner joins. */
+void block_filters(const struct block *b, struct conjuncts *ret);
+void block_collect(const struct conjunct *list, struct conjuncts *to);
+void block_bounds(const struct block *b, struct bounds *ret);
+/* What bounds.h and hint.h need to know of the block. */
+struct select block_as_select(const struct block *b);
+/* The block of a subquery, if it is a single SELECT with a FROM that the rules know; or NULL. */
+struct block *block_of_subquery(const struct block *b, const struct ast *query);
+/* The base column that `x` names in this scope, also through views; .column may be NULL. */
+struct base block_column(struct emit *m, const struct scope *scope, const struct ast *x);
+/* The column of its own base tables that a BY of its GROUP BY stands for. */
+struct base block_group_key(const struct block *b, const struct ast *by);
+bool block_are_alike(struct base a, struct base b); /* as for conjunct.link */
+bool block_is_indexed(struct base c);		    /* a key begins with it */
+bool block_is_unique(struct base c);		    /* a unique key has it alone */
+/* Is it a base table, with a rowid? */
+bool block_is_base(const struct scope_table *t);
+/* If the conjunct equates an indexed column of `t` with one of the tables `known`, returns it. */
+struct base block_seeks(const struct conjunct *c, const struct scope_table *t, uint64_t known);
+
+/* A column with the collation of its index. */
+const struct term *block_key(struct emit *m, struct base c);
+const struct term *block_rowid(struct emit *m, const struct scope_table *t);
+const struct term *block_print(struct emit *m, const struct source *s);
+const struct term *block_print_all(struct emit *m, const struct conjunct *list); /* with AND */
+/* Gives the table an alias that no other has. It must not have been printed. */
+void block_rename(struct emit *m, const struct scope_table *t);
+/* Appends a conjunct that no rule will look into. */
+void block_append(struct emit *m, struct conjunct **list, const struct term *condition);
+/* Adds a condition to the printed WHERE, but not to the conjuncts. */
+void block_restrict(struct block *b, const struct term *condition);
+/* Call it when `from` has changed. */
+void block_print_from(struct block *b);
+
+#endif

@@ -1,0 +1,94 @@
+#include "agent/planner/optimizer/optimizer.h"
+
+#include "agent/planner/query/select.h"
+
+/* Rules add up to two levels of subqueries, and SQLite's parser has a small stack. */
+#define HEIGHT_MAX 24
+
+void optimizer_begin(struct emit *m, const struct ast *statement)
+{
+	const struct ast *x = statement;
+
+	if (x->kind == AST_EXPLAIN)
+		for (x = x->first; x && x->kind == AST_OPTION;)
+			x = x->next;
+	bool writes =
+		x && (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE);
+	m->optimizer.on = m->c->session->variables->rewrites && x && (writes || ast_is_query(x));
+	m->optimizer.writes = writes;
+	m->optimizer.may_add_subqueries =
+		m->optimizer.on && !writes && x->height <= HEIGHT_MAX && !ast_has(x, AST_LOCK);
+}
+
+bool optimizer_is_on(const struct emit *m)
+{
+	return m->optimizer.on && emit_ok(m) && !emit_is_legacy(m) && !m->stored && !m->compiling &&
+	       !m->locals && !m->unborn && !m->in_rule && !m->types_only && !m->view_names &&
+	       !m->assigned_n;
+}
+
+void optimizer_run(struct block *b, bool repeatable)
+{
+	if (!b || !b->from || !optimizer_is_on(b->m) ||
+	    b->m->optimizer.tables_n > OPTIMIZER_TABLES_MAX || b->m->d->attached_n)
+		return;
+
+	struct emit *m = b->m;
+	const struct scope *scope = m->scope;
+	struct scope *own = b->scope, before = *own;
+
+	b->repeatable = repeatable;
+	/* What the rules resolve belongs to WHERE, although the later clauses have had their turn.
+	 */
+	own->clause = CLAUSE_WHERE;
+	own->items_n = 0;
+	own->grouped = NULL;
+	m->scope = own;
+	rule_inner_join(b);
+	rule_correlate_in(b);
+	rule_row_not_in(b);
+	rule_binary_search(b);
+	rule_generated_column(b);
+	if (m->optimizer.may_add_subqueries) {
+		rule_drop_grouping(b);
+		rule_exists_to_in(b);
+		rule_rare_values(b);
+		rule_push_condition(b);
+		rule_push_join_key(b);
+		rule_expression_join(b);
+		rule_anti_join(b);
+		rule_flatten_join(b);
+	}
+	m->scope = scope;
+	*own = before;
+}
+
+const struct term *optimizer_run_change(struct emit *m, struct block *b, const struct term *test,
+					struct effects before)
+{
+	block_set_where(m, b, test);
+	optimizer_run(b, block_had_no_effects(m, before));
+	return b ? b->test : test;
+}
+
+void optimizer_note(struct emit *m, enum optimizer_rule rule)
+{
+	m->d->rewrites |= 1u << rule;
+}
+
+void optimizer_put_names(uint32_t rewrites, struct buf *to)
+{
+	static const char *const names[RULES_N] = {
+#define X(constant, name) #name,
+		OPTIMIZER_RULES(X)
+#undef X
+	};
+	const char *comma = "";
+
+	for (unsigned rule = 0; rule < RULES_N; rule++) {
+		if (!(rewrites >> rule & 1))
+			continue;
+		buf_printf(to, "%s%s", comma, names[rule]);
+		comma = ",";
+	}
+}
