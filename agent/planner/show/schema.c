@@ -44,7 +44,7 @@ bool schema_runs_there(struct schema_rows *r)
 	const char *own = r->m->c->session->database, *there = r->catalog->database;
 
 	if (!d->database[0] && !d->needs_database &&
-	    (r->wish->one_database || (r->wish->database && !prefers_own(r, own, there))))
+	    (r->wish->one_database || (r->wish->chooses_database && !prefers_own(r, own, there))))
 		snprintf(d->database, sizeof d->database, "%s", there);
 	return strcasecmp(d->database[0] ? d->database : own[0] ? own : "main", there) == 0;
 }
@@ -58,39 +58,51 @@ static bool is_stored(const struct emit *m)
 
 /* --- writing --- */
 
-static bool is_listed(struct schema_rows *r, struct slice table)
+static bool goes_on(const struct schema_rows *r)
 {
-	if (own_table_is(table, OWN_MIGRATION) && !r->m->c->session->variables->replicates &&
+	return emit_ok(r->m) && (!r->lists_values || r->values);
+}
+
+static bool is_listed(struct schema_rows *r, const struct catalog_table *t)
+{
+	struct slice name = t->table.name;
+
+	if (r->source->has_rows && !r->source->has_rows(r, t))
+		return false;
+	if (own_table_is(name, OWN_MIGRATION) && !r->m->c->session->variables->replicates &&
 	    !r->wish->one_table.p)
 		return false;
-	return schema_admits_name(r, table) && !per_user_hides(r->m, table) &&
-	       plan_privileges(r->m->c->session, r->catalog->database, table);
+	return !per_user_hides(r->m, name) &&
+	       plan_privileges(r->m->c->session, r->catalog->database, name);
+}
+
+/* `parent`: the database of which `c` is a shard, or NULL. */
+static void put_tables(struct schema_rows *r, const struct catalog *c, const struct catalog *parent)
+{
+	for (uint32_t i = 0; (i = schema_next_table(r, c, i)) < c->tables_n; i++) {
+		const struct catalog_table *t = &c->tables[i];
+		if ((parent && !user_shards_holds(parent, t->table.name)) || !is_listed(r, t))
+			continue;
+		if (!goes_on(r))
+			return;
+		r->source->of_table(r, emit_known(r->m, r->catalog, t));
+	}
 }
 
 static void put_user_shards(struct schema_rows *r)
 {
 	const struct catalog *parent = r->catalog;
 
-	for (unsigned at = 0; (r->catalog = user_shards_next(r->m, parent, &at));) {
-		for (uint32_t i = 0; i < r->catalog->tables_n && emit_ok(r->m); i++) {
-			const struct catalog_table *t = &r->catalog->tables[i];
-			if (user_shards_holds(parent, t->table.name) && is_listed(r, t->table.name))
-				r->source->of_table(r, emit_known(r->m, r->catalog, t));
-		}
-	}
+	for (unsigned at = 0; (r->catalog = user_shards_next(r->m, parent, &at));)
+		put_tables(r, r->catalog, parent);
 	r->catalog = parent;
 }
 
 static void put_database(struct schema_rows *r)
 {
 	/* Temporary tables appear only in a SHOW for one table. */
-	const struct catalog *c = catalog_with(r->catalog, r->wish->one_table);
-
-	for (uint32_t i = 0; r->source->of_table && i < c->tables_n && emit_ok(r->m); i++) {
-		const struct catalog_table *t = &c->tables[i];
-		if (is_listed(r, t->table.name))
-			r->source->of_table(r, emit_known(r->m, r->catalog, t));
-	}
+	if (r->source->of_table)
+		put_tables(r, catalog_with(r->catalog, r->wish->one_table), NULL);
 	if (r->source->of_table && !r->wish->one_table.p)
 		put_user_shards(r);
 	bool events = r->source->of_routine == schema_event; /* which checks its own privilege */
@@ -155,7 +167,7 @@ static void put_catalogs(struct schema_rows *r)
 	unsigned n = 0;
 	const char *name;
 
-	for (size_t i = 0; emit_ok(m) && (name = s->databases(s->ctx, i)); i++) {
+	for (size_t i = 0; goes_on(r) && (name = s->databases(s->ctx, i)); i++) {
 		if (!schema_admits(r, name))
 			continue;
 		if (++n <= DATABASES_MAX)
@@ -176,10 +188,45 @@ static bool asks_for_own(const struct schema_rows *r, const char *own)
 	return r->wish->database && schema_admits(r, own);
 }
 
-static void put_all(struct schema_rows *r)
+static void put_rows(struct schema_rows *r)
 {
+	struct emit *m = r->m;
+	bool own = asks_for_own(r, "information_schema");
+
+	if (own)
+		schema_own_tables(r, "information_schema");
+	if ((r->wish->one_database || schema_is_compat(m)) && asks_for_own(r, "mysql") &&
+	    mysql_database_is(m, slice_str("mysql"))) {
+		own = true;
+		if (!mysql_database_is_dumped(m))
+			schema_own_tables(r, "mysql");
+	}
 	if (r->source->all)
 		r->source->all(r);
+	else if (!r->source->of_table && !r->source->of_routine)
+		return;
+	else if (r->wish->one_database && !own)
+		put_catalog(r, r->wish->one_database);
+	else if (!r->wish->one_database)
+		put_catalogs(r);
+}
+
+struct schema_test *schema_values(struct schema_rows *r, uint32_t place)
+{
+	struct emit *m = r->m;
+	uint64_t schema = m->d->schema;
+	size_t at = m->out->len;
+
+	r->lists_values = true;
+	r->listed_place = place;
+	r->values = emit_memory(m, sizeof *r->values);
+	if (!r->values)
+		return NULL;
+	*r->values = (struct schema_test){.kind = SCHEMA_ANY};
+	put_rows(r);
+	m->out->len = at;
+	m->d->schema = schema;
+	return r->values;
 }
 
 void schema_write(struct schema_rows *r)
@@ -198,31 +245,17 @@ void schema_write(struct schema_rows *r)
 		emit_name(m, r->scope->columns[i].name);
 	}
 	emit_put(m, " WHERE 0");
-	bool own = asks_for_own(r, "information_schema");
-	if (own)
-		schema_own_tables(r, "information_schema");
-	if ((r->wish->one_database || schema_is_compat(m)) && asks_for_own(r, "mysql") &&
-	    mysql_database_is(m, slice_str("mysql"))) {
-		own = true;
-		if (!mysql_database_is_dumped(m))
-			schema_own_tables(r, "mysql");
-	}
-	if (!r->source->of_table && !r->source->of_routine)
-		put_all(r);
-	else if (r->wish->one_database && !own)
-		put_catalog(r, r->wish->one_database);
-	else if (!r->wish->one_database)
-		put_catalogs(r);
+	put_rows(r);
 	schema_end(r);
 	schema_sizes_end(r);
 	json_decref(r->event_states);
-	emit_put(m, ")");
+	/* Without LIMIT, SQLite copies the query's conditions into each row, in quadratic time. */
+	emit_put(m, r->rows_n ? ") LIMIT -1)" : ")");
 }
 
 bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
 		       struct scope_table **ret_table)
 {
-	const struct ast *where = m->select ? ast_find(m->select, AST_WHERE) : NULL;
 	struct schema_wish wish = {0};
 	struct schema_rows r = {.m = m, .wish = &wish, .source = schema_source_named(name)};
 
@@ -234,11 +267,12 @@ bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
 	if (!r.scope)
 		return true;
 	r.wanted = m->select ? named_in(r.scope, m->select) : UINT64_MAX;
-	if (where)
-		schema_find_wish(&r, where->first, &wish);
 	/* With lifted literals the filter is unknown, and the statement is planned again anyway. */
-	if (!m->c->lifting || !m->c->lifting->any)
+	if (!m->c->lifting || !m->c->lifting->any) {
+		if (m->select)
+			schema_wish_of_query(&r, name, &wish);
 		schema_write(&r);
+	}
 	EMIT(m, " AS $n", r.scope->name);
 	return true;
 }

@@ -1,8 +1,8 @@
 /* information_schema's tables, which SHOW lists, too.
  *
- * Their rows are written into the statement, as SELECT … UNION ALL VALUES (…), (…): from the
+ * Their rows are written into the statement, as a subquery with VALUES (…), (…): from the
  * databases' definitions (catalog.h) and from the session. Only the columns that the query names
- * are written, and only the tables that its WHERE can match. */
+ * are written, and only the rows whose names its conditions can match (schema_wish.c). */
 #ifndef DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
 #define DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
 
@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #define SCHEMA_COLUMNS_MAX 64
+#define SCHEMA_VALUES_MAX 128
 #define DATABASES_MAX 48 /* fewer than there are catalogs (catalogs.h) */
 
 struct schema_rows;
@@ -27,6 +28,8 @@ struct schema_source {
 	void (*of_routine)(struct schema_rows *r, const struct definition *d);
 	/* or all rows, which belong to none. Without any of these it is always empty. */
 	void (*all)(struct schema_rows *r);
+	/* Optional, to pass over tables quickly. false: of_table() would write no row. */
+	bool (*has_rows)(const struct schema_rows *r, const struct catalog_table *t);
 };
 
 /* The columns that a session sees. Those that the source lacks are NULL. */
@@ -36,13 +39,30 @@ struct schema_form {
 	const char *columns;
 };
 
-/* The databases and tables that a query can match. */
+/* A test of a name. In its place, NULL admits every name. */
+struct schema_test {
+	enum {
+		SCHEMA_SAME,	/* as `text`, but for the case of ASCII letters */
+		SCHEMA_SIMILAR, /* equal to `text` in some collation */
+		SCHEMA_LIKE,
+		SCHEMA_ANY, /* of the tests from `first` on */
+		SCHEMA_ALL,
+	} kind;
+	bool escapes; /* LIKE's backslash does */
+	struct slice text;
+	struct schema_test *first, *next;
+};
+
+/* The rows that a query can match. */
 struct schema_wish {
-	const struct ast *database, *table; /* conditions; NULL: all of them */
-	const struct scope_table *scope;    /* has the columns that they name */
-	const char *one_database;	    /* SHOW's; NULL without */
-	struct slice one_table;		    /* .p NULL without */
-	enum word routine;		    /* SHOW's: PROCEDURE, FUNCTION; 0 without */
+	const struct schema_test *database, *table;
+	/* For other names, by their place in the scope; `tested` has a bit for each. */
+	const struct schema_test *columns[SCHEMA_COLUMNS_MAX];
+	uint64_t tested;
+	bool chooses_database;	  /* WHERE names it, so the statement may run there */
+	const char *one_database; /* SHOW's; NULL without */
+	struct slice one_table;	  /* .p NULL without */
+	enum word routine;	  /* SHOW's: PROCEDURE, FUNCTION; 0 without */
 };
 
 struct schema_rows {
@@ -56,9 +76,16 @@ struct schema_rows {
 	uint32_t at, rows_n;
 	/* The source's next column, and the place of each in the scope, from 1; 0: it has none. */
 	uint8_t source_at, places[SCHEMA_COLUMNS_MAX];
+	bool has_places;
 	bool open, first; /* a row is begun, and nothing is in it yet */
-	json_t *sizes;	  /* schema_sizes.c: those known, and the query for the others */
-	struct buf sizes_query;
+	size_t row_at;	  /* where it begins in the output */
+	uint64_t passed;  /* its columns that have passed their tests */
+	/* schema_values(): the values of one column so far; NULL once they are given up. */
+	bool lists_values;
+	uint32_t listed_place;
+	struct schema_test *values;
+	json_t *sizes; /* schema_sizes.c: those known, and the names of the others */
+	struct buf unsized;
 	json_t *event_states;
 };
 
@@ -79,7 +106,7 @@ struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, 
 
 /* --- schema_rows.c: a row's values, in the order of the columns; missing ones are NULL --- */
 void schema_row(struct schema_rows *r); /* begins the next one */
-void schema_end(struct schema_rows *r);
+void schema_end(struct schema_rows *r); /* takes the row back if it fails a test */
 /* Moves on to the next column. false: the query does not use it. */
 bool schema_next(struct schema_rows *r);
 void schema_skip(struct schema_rows *r, unsigned columns);  /* they are NULL */
@@ -87,15 +114,28 @@ void schema_text(struct schema_rows *r, struct slice text); /* .p NULL: NULL */
 void schema_word(struct schema_rows *r, const char *text);
 void schema_number(struct schema_rows *r, uint64_t number);
 
+/* --- schema_wish.c --- */
+/* Narrows *wish by the conditions of m->select. `name` is the table's string in that tree. */
+void schema_wish_of_query(const struct schema_rows *r, struct slice name, struct schema_wish *wish);
+/* The same by the WHERE of a SHOW with these columns. */
+void schema_wish_of_show(struct emit *m, const struct scope_table *shown, const struct ast *where,
+			 struct schema_wish *wish);
+/* The test for the LIKE clause of a SHOW, which may be NULL. */
+const struct schema_test *schema_like(struct emit *m, const struct ast *like);
+
 /* --- schema_filter.c --- */
-/* Narrows *wish by a condition on the columns of r->scope. */
-void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish);
+bool schema_passes(const struct schema_test *t, struct slice name);
 /* Can the query match this database? */
 bool schema_admits(const struct schema_rows *r, const char *database);
 /* The same for a table or variable. */
 bool schema_admits_name(const struct schema_rows *r, struct slice name);
+/* The first such table from c->tables[at] on, or c->tables_n. It skips others by binary search. */
+uint32_t schema_next_table(const struct schema_rows *r, const struct catalog *c, uint32_t at);
 
 /* --- schema.c --- */
+/* Returns a test that admits the values which the rows have in one column, and writes nothing.
+ * NULL: they are unknown, or there are more than SCHEMA_VALUES_MAX rows. */
+struct schema_test *schema_values(struct schema_rows *r, uint32_t place);
 /* Writes the table's rows in parentheses. */
 void schema_write(struct schema_rows *r);
 /* May the planner have the session query a table of `system` first? Not for a view or trigger,
@@ -127,6 +167,7 @@ void schema_statistics(struct schema_rows *r, const struct catalog_table *t);
 void schema_key_columns(struct schema_rows *r, const struct catalog_table *t);
 void schema_constraints(struct schema_rows *r, const struct catalog_table *t);
 void schema_referential(struct schema_rows *r, const struct catalog_table *t);
+bool schema_has_referential(const struct schema_rows *r, const struct catalog_table *t);
 void schema_checks(struct schema_rows *r, const struct catalog_table *t);
 void schema_routine(struct schema_rows *r, const struct definition *d);
 void schema_parameters(struct schema_rows *r, const struct definition *d);

@@ -53,7 +53,7 @@ static const struct schema_source tables[] = {
 	 "UNIQUE_CONSTRAINT_CATALOG:v512 UNIQUE_CONSTRAINT_SCHEMA:v64 "
 	 "UNIQUE_CONSTRAINT_NAME:v64? MATCH_OPTION:v64 UPDATE_RULE:v64 DELETE_RULE:v64 "
 	 "TABLE_NAME:v64 REFERENCED_TABLE_NAME:v64?",
-	 .of_table = schema_referential},
+	 .of_table = schema_referential, .has_rows = schema_has_referential},
 	{"CHECK_CONSTRAINTS",
 	 "CONSTRAINT_CATALOG:v512 CONSTRAINT_SCHEMA:v64 TABLE_NAME:v64 "
 	 "CONSTRAINT_NAME:v64 LEVEL:v6 CHECK_CLAUSE:t",

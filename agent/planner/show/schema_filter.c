@@ -1,84 +1,39 @@
-/* Decides from a WHERE clause which databases and tables need no rows. The clause still runs on the
- * rows that are written, so a condition that is not understood admits every name. */
-#include "agent/planner/context/param.h"
-#include "agent/planner/expr/call/call.h"
+/* Tests of names, which schema_wish.c derives from a query. A test may admit too much, since the
+ * query's conditions still run on the rows that are written. None admits NULL. */
 #include "agent/planner/show/schema.h"
 
 #include <ctype.h>
-#include <string.h>
 
-#define DATABASE_COLUMNS                                                                  \
-	"TABLE_SCHEMA CONSTRAINT_SCHEMA INDEX_SCHEMA TRIGGER_SCHEMA EVENT_OBJECT_SCHEMA " \
-	"EVENT_SCHEMA ROUTINE_SCHEMA SPECIFIC_SCHEMA SCHEMA_NAME Db"
-#define TABLE_COLUMNS "TABLE_NAME EVENT_OBJECT_TABLE"
+/* The functions here return ADMITTED, or the length of a prefix that rules out every name which
+ * begins with it, in any case. That is more than the name's length if a longer name could pass. */
+#define ADMITTED SIZE_MAX
 
-struct filter_candidate {
-	const struct emit *m;
-	const struct scope_table *scope;
-	const char *columns;	  /* those that would hold the name */
-	const struct slice *name; /* NULL: a name that matches no string */
-};
-
-/* Whether the expression changes only the collation or case of its first operand. */
-static bool is_conversion(const struct ast *x)
+static size_t check_same(struct slice name, struct slice text)
 {
-	const struct ast *second = x->first ? x->first->next : NULL;
+	size_t i = 0;
 
-	if (x->kind == AST_CAST)
-		return second && !second->first &&
-		       (second->word == W_BINARY || second->word == W_CHAR);
-	if (x->kind == AST_CALL && second)
-		return call_is(x, "CONVERT") && slice_begins_nocase(second->text, "utf8");
-	if (x->kind == AST_CALL)
-		return x->first && call_is(x, "LOWER UPPER LCASE UCASE");
-	return x->kind == AST_COLLATE || (x->kind == AST_OP && x->word == W_BINARY);
+	while (i < name.n && i < text.n && tolower(name.p[i]) == tolower(text.p[i]))
+		i++;
+	return i == name.n && i == text.n ? ADMITTED : i + 1;
 }
 
-static const struct ast *unconverted(const struct ast *x)
+/* Collations differ on accents, control characters and trailing spaces, so only the visible ASCII
+ * characters before any of them are compared. */
+static size_t check_similar(struct slice a, struct slice b)
 {
-	while (is_conversion(x))
-		x = x->first;
-	return x;
+	for (size_t i = 0; i < a.n || i < b.n; i++) {
+		if ((i < a.n && (a.p[i] <= ' ' || a.p[i] > '~')) ||
+		    (i < b.n && (b.p[i] <= ' ' || b.p[i] > '~')))
+			return ADMITTED;
+		if (i == a.n || i == b.n || tolower(a.p[i]) != tolower(b.p[i]))
+			return i + 1;
+	}
+	return ADMITTED;
 }
 
-static bool holds_name(const struct filter_candidate *c, const struct ast *x)
-{
-	const struct ast *table = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
-	bool listed = false;
-
-	if (x->kind != AST_COLUMN || (table && !slice_eq_nocase(table->text, c->scope->name)))
-		return false;
-	for (const char *at = c->columns; *at && !listed; at += strcspn(at, " "), at += *at == ' ')
-		listed = slice_eq_nocase(x->text, slice_of(at, strcspn(at, " ")));
-	for (uint32_t i = 0; listed && i < c->scope->columns_n; i++)
-		if (slice_eq_nocase(x->text, c->scope->columns[i].name))
-			return true;
-	return false;
-}
-
-/* The value of a string, a parameter or DATABASE(). false: it is not known while planning. A
- * statement that is only described needs no rows, so its parameters count as empty. */
-static bool known_text(const struct emit *m, const struct ast *x, struct slice *ret_text)
-{
-	const struct plan_session *s = m->c->session;
-
-	if (x->kind == AST_TEXT)
-		*ret_text = x->text;
-	else if (x->kind == AST_PARAM && s->describes)
-		*ret_text = slice_str("");
-	else if (x->kind == AST_PARAM && x->number < s->params_n &&
-		 s->params[x->number].value.type == VALUE_TEXT)
-		*ret_text = s->params[x->number].value.s;
-	else if (x->kind == AST_CALL && !x->first && call_is(x, "DATABASE SCHEMA"))
-		*ret_text = slice_str(s->database);
-	else
-		return false;
-	return true;
-}
-
-/* Can the name be LIKE the pattern? Only the ASCII before the first % is compared, and only up to a
- * backslash unless that `escapes`. A per-user table is shown without the part from its @ on. */
-static bool may_be_like(struct slice name, struct slice pattern, bool escapes)
+/* Only the ASCII before the first % is compared, and only up to a backslash unless that `escapes`.
+ * A per-user table is shown without the part from its @ on. */
+static size_t check_like(struct slice name, struct slice pattern, bool escapes)
 {
 	size_t n = 0;
 
@@ -86,94 +41,80 @@ static bool may_be_like(struct slice name, struct slice pattern, bool escapes)
 		bool any = pattern.p[at] == '_';
 		if (pattern.p[at] == '%' ||
 		    (pattern.p[at] == '\\' && (!escapes || ++at == pattern.n)))
-			return true;
+			return ADMITTED;
 		if (pattern.p[at] >= 0x80 || (n < name.n && name.p[n] >= 0x80))
-			return true;
+			return ADMITTED;
 		if (n == name.n || (!any && tolower(pattern.p[at]) != tolower(name.p[n])))
-			return false;
+			return n + 1;
 	}
-	return n == name.n || name.p[n] == '@' || name.p[n] >= 0x80;
+	return n == name.n || name.p[n] == '@' || name.p[n] >= 0x80 ? ADMITTED : n + 1;
 }
 
-/* Collations differ on accents, control characters and trailing spaces, so only the visible ASCII
- * characters before any of them are compared. */
-static bool may_be_equal(struct slice a, struct slice b)
+static size_t check(const struct schema_test *t, struct slice name)
 {
-	for (size_t i = 0; i < a.n || i < b.n; i++) {
-		if ((i < a.n && (a.p[i] <= ' ' || a.p[i] > '~')) ||
-		    (i < b.n && (b.p[i] <= ' ' || b.p[i] > '~')))
-			return true;
-		if (i == a.n || i == b.n || tolower(a.p[i]) != tolower(b.p[i]))
-			return false;
+	if (!t)
+		return ADMITTED;
+	if (t->kind == SCHEMA_SAME)
+		return check_same(name, t->text);
+	if (t->kind == SCHEMA_SIMILAR)
+		return check_similar(name, t->text);
+	if (t->kind == SCHEMA_LIKE)
+		return check_like(name, t->text, t->escapes);
+
+	bool any = t->kind == SCHEMA_ANY;
+	size_t prefix = any ? 0 : ADMITTED;
+	for (t = t->first; t && !(any && prefix == ADMITTED); t = t->next) {
+		size_t n = check(t, name);
+		if (any ? n > prefix : n < prefix)
+			prefix = n;
 	}
-	return true;
+	return prefix;
 }
 
-static bool may_match(const struct filter_candidate *c, const struct ast *column,
-		      const struct ast *value, bool is_pattern)
+bool schema_passes(const struct schema_test *t, struct slice name)
 {
-	bool escapes = !(c->m->c->session->variables->modes & MODE_NO_BACKSLASH_ESCAPES);
-	struct slice text;
-
-	if (!known_text(c->m, unconverted(value), &text))
-		return true;
-	if (!c->name)
-		return false;
-	if (is_pattern)
-		return may_be_like(*c->name, text, escapes);
-	return is_conversion(column) || is_conversion(value) ? may_be_equal(*c->name, text)
-							     : slice_eq_nocase(*c->name, text);
-}
-
-/* Can a row with the name meet the condition? */
-static bool admits(const struct filter_candidate *c, const struct ast *x)
-{
-	if (x && x->kind == AST_LIKE) /* the clause of SHOW */
-		return may_be_like(*c->name, x->first->text, true);
-	if (!x || x->kind != AST_OP || x->flags & AST_F_NOT || !x->first || !x->first->next)
-		return true;
-	const struct ast *left = x->first, *right = left->next;
-	if (x->word == W_AND || x->word == W_OR) {
-		bool decisive = x->word == W_OR;
-		for (; left; left = left->next)
-			if (admits(c, left) == decisive)
-				return decisive;
-		return !decisive;
-	}
-	bool equals = x->word == S_EQ || x->word == S_NULL_SAFE;
-	if (!holds_name(c, unconverted(left)))
-		return !equals || !holds_name(c, unconverted(right)) ||
-		       may_match(c, right, left, false);
-	if (equals || (x->word == W_LIKE && !right->next))
-		return may_match(c, left, right, !equals);
-	if (x->word != W_IN || right->kind != AST_LIST)
-		return true;
-	for (const struct ast *value = right->first; value; value = value->next)
-		if (may_match(c, left, value, false))
-			return true;
-	return false;
-}
-
-void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish)
-{
-	wish->scope = r->scope;
-	if (!admits(&(struct filter_candidate){r->m, r->scope, DATABASE_COLUMNS, NULL}, x))
-		wish->database = x;
-	if (!admits(&(struct filter_candidate){r->m, r->scope, TABLE_COLUMNS, NULL}, x))
-		wish->table = x;
+	return check(t, name) == ADMITTED;
 }
 
 bool schema_admits(const struct schema_rows *r, const char *database)
 {
-	const struct slice name = slice_str(database);
+	return schema_passes(r->wish->database, slice_str(database));
+}
 
-	return admits(&(struct filter_candidate){r->m, r->wish->scope, DATABASE_COLUMNS, &name},
-		      r->wish->database);
+static size_t check_table(const struct schema_wish *w, struct slice name)
+{
+	size_t prefix = w->one_table.p ? check_same(name, w->one_table) : ADMITTED;
+
+	return prefix == ADMITTED ? check(w->table, name) : prefix;
 }
 
 bool schema_admits_name(const struct schema_rows *r, struct slice name)
 {
-	return admits(&(struct filter_candidate){r->m, r->wish->scope, TABLE_COLUMNS, &name},
-		      r->wish->table) &&
-	       (!r->wish->one_table.p || slice_eq_nocase(r->wish->one_table, name));
+	return check_table(r->wish, name) == ADMITTED;
+}
+
+/* The first table after `at` whose name differs from that one's in the first n bytes. */
+static uint32_t after_prefix(const struct catalog *c, uint32_t at, size_t n)
+{
+	struct slice name = c->tables[at++].table.name;
+
+	for (uint32_t end = n <= name.n ? c->tables_n : at; at < end;) {
+		uint32_t middle = at + (end - at) / 2;
+		struct slice other = c->tables[middle].table.name;
+		if (other.n >= n && slice_eq_nocase(slice_of(other.p, n), slice_of(name.p, n)))
+			at = middle + 1;
+		else
+			end = middle;
+	}
+	return at;
+}
+
+uint32_t schema_next_table(const struct schema_rows *r, const struct catalog *c, uint32_t at)
+{
+	size_t prefix;
+
+	while (at < c->tables_n &&
+	       (prefix = check_table(r->wish, c->tables[at].table.name)) != ADMITTED)
+		at = after_prefix(c, at, prefix);
+	return at;
 }

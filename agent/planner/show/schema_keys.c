@@ -6,6 +6,8 @@
 
 #include <stdio.h>
 
+#define CONSTRAINT_NAME_PLACE 2 /* in REFERENTIAL_CONSTRAINTS */
+
 static void put_key(struct schema_rows *r, const struct catalog_table *t, const struct my_key *key)
 {
 	static const char *const types[] = {[MY_PRIMARY] = "BTREE",
@@ -191,6 +193,16 @@ static void put_rule(struct schema_rows *r, enum my_action action, bool says_res
 	if (action == MY_RESTRICT && !says_restrict && schema_is_compat(r->m))
 		action = MY_NO_ACTION;
 	schema_word(r, actions[action]);
+}
+
+/* A join with the keys of one table restricts only the names of the constraints. */
+bool schema_has_referential(const struct schema_rows *r, const struct catalog_table *t)
+{
+	for (uint32_t i = 0; i < t->table.foreigns_n; i++)
+		if (schema_passes(r->wish->columns[CONSTRAINT_NAME_PLACE],
+				  t->table.foreigns[i].name))
+			return true;
+	return false;
 }
 
 void schema_referential(struct schema_rows *r, const struct catalog_table *t)

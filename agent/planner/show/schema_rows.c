@@ -38,22 +38,31 @@ void schema_end(struct schema_rows *r)
 {
 	if (!r->open)
 		return;
+	r->open = false;
+	if (r->wish->tested & ~r->passed) {
+		r->m->out->len = r->row_at;
+		r->rows_n--;
+		return;
+	}
 	fill_up_to(r, r->scope->columns_n);
 	emit_put(r->m, ")");
-	r->open = false;
 }
 
 void schema_row(struct schema_rows *r)
 {
 	schema_end(r);
-	if (!r->rows_n)
+	if (!r->has_places)
 		find_places(r);
-	emit_put(r->m, r->rows_n++ ? ",(" : " UNION ALL VALUES (");
+	if (r->rows_n == SCHEMA_VALUES_MAX)
+		r->values = NULL;
+	r->row_at = r->m->out->len;
+	r->passed = 0;
+	emit_put(r->m, r->rows_n++ ? ",(" : " UNION ALL SELECT * FROM (VALUES (");
 	r->at = r->source_at = 0;
-	r->open = r->first = true;
+	r->has_places = r->open = r->first = true;
 }
 
-bool schema_next(struct schema_rows *r)
+static bool advance(struct schema_rows *r)
 {
 	assert(r->open && r->source_at < SCHEMA_COLUMNS_MAX);
 	uint32_t place = r->places[r->source_at++];
@@ -63,19 +72,60 @@ bool schema_next(struct schema_rows *r)
 	return next_in_scope(r);
 }
 
+static void list_value(struct schema_rows *r, struct slice name)
+{
+	struct schema_test *last = r->values->first;
+
+	if (last && slice_eq(last->text, name))
+		return;
+	struct schema_test *t = emit_memory(r->m, sizeof *t);
+	if (t)
+		*t = (struct schema_test){
+			.kind = SCHEMA_SIMILAR, .text = emit_keep(r->m, name), .next = last};
+	r->values->first = t;
+}
+
+/* Tests or lists the value of the next column, which is not NULL. text.p NULL: it is unknown. */
+static void note_value(struct schema_rows *r, struct slice text)
+{
+	assert(r->source_at < SCHEMA_COLUMNS_MAX);
+	uint32_t place = r->places[r->source_at];
+	if (!place--)
+		return;
+	if (r->wish->tested >> place & 1 &&
+	    (!text.p || schema_passes(r->wish->columns[place], text)))
+		r->passed |= 1ull << place;
+	if (!r->values || place != r->listed_place)
+		return;
+	if (text.p)
+		list_value(r, text);
+	else
+		r->values = NULL;
+}
+
+bool schema_next(struct schema_rows *r)
+{
+	note_value(r, (struct slice){0});
+	return advance(r);
+}
+
 void schema_skip(struct schema_rows *r, unsigned columns)
 {
 	while (columns--) {
-		if (schema_next(r))
+		if (advance(r))
 			emit_put(r->m, "NULL");
 	}
 }
 
 void schema_text(struct schema_rows *r, struct slice text)
 {
-	if (!text.p)
+	if (!text.p) {
 		schema_skip(r, 1);
-	else if (schema_next(r))
+		return;
+	}
+	if (r->wish->tested || r->values)
+		note_value(r, temporary_shown(text));
+	if (advance(r))
 		emit_text(r->m, temporary_shown(text));
 }
 

@@ -76,6 +76,10 @@ static void put_options(struct schema_rows *r, const struct my_table *t)
 	char text[512];
 	bool in_name = true;
 
+	if (!t->options.n && !t->partitions.n) {
+		schema_word(r, "");
+		return;
+	}
 	snprintf(text, sizeof text, "%.*s%s", (int)t->options.n,
 		 t->options.n ? (const char *)t->options.p : "",
 		 !t->partitions.n ? ""

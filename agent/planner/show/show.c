@@ -180,8 +180,7 @@ static void put_listing(struct emit *m, const struct ast *x, const struct show_l
 		m->d->columns[0].name =
 			term_print(m, TERM(m, "Database (%)", pattern->first->text));
 	if (where)
-		schema_find_wish(&(struct schema_rows){.m = m, .scope = &shown}, where->first,
-				 wish);
+		schema_wish_of_show(m, &shown, where, wish);
 	if (!like.p)
 		like = shown.columns[0].as;
 	r.wanted |= 1ull << place_of(&r, like);
@@ -215,7 +214,7 @@ static void show_tables(struct emit *m, const struct ast *x)
 {
 	const struct ast *like = ast_find(x, AST_LIKE);
 	struct schema_wish wish = {.one_database = show_database(m, ast_find(x, AST_NAME)),
-				   .table = like};
+				   .table = schema_like(m, like)};
 	struct show_listing l = {W_TABLES, "TABLES", NULL, NULL};
 	struct buf columns;
 
@@ -315,7 +314,7 @@ void plan_show(struct emit *m, const struct ast *x)
 		if (x->word == W_TABLE || x->word == W_TRIGGERS || x->word == W_EVENTS)
 			wish.one_database = show_database(m, ast_find(x, AST_NAME));
 		if (x->word == W_VARIABLES || x->word == W_TABLE)
-			wish.table = ast_find(x, AST_LIKE);
+			wish.table = schema_like(m, ast_find(x, AST_LIKE));
 		if (x->word == W_PROCEDURE || x->word == W_FUNCTION)
 			wish.routine = (enum word)x->word;
 		if (emit_ok(m))

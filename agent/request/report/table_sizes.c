@@ -8,54 +8,85 @@
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define SCHEMA_BYTES_MAX (16u << 20)
 #define SINGLY_MAX 100 /* trees of a namespace; then all of them are counted in one pass */
+#define PREFIX_BYTES_MAX 256
 
 static const char view[] =
-	"CREATE VIEW system.table_sizes AS SELECT namespace, table_name, name, type, size ->> 0 AS "
-	"rows, size ->> 1 AS bytes, size ->> 2 AS exact FROM (SELECT "
-	"substr(n.name, 1, instr(n.name || '~', '~') - 1) AS namespace, "
-	"own_name(t.value ->> 0) AS table_name, t.value ->> 1 AS name, t.value ->> 2 AS type, "
-	"size(n.name, t.value ->> 1) AS size FROM namespaces n CROSS JOIN json_each(trees(n.name)) "
-	"t WHERE table_name NOTNULL)";
+	"CREATE VIEW system.table_sizes AS WITH n AS MATERIALIZED (SELECT name, "
+	"substr(name, 1, instr(name || '~', '~') - 1) AS shown FROM namespaces) "
+	"SELECT shown AS namespace, table_name, t.name AS name, type, rows, bytes, exact "
+	"FROM n CROSS JOIN trees(n.name) t";
 
-/* A name that ends with @ is only the definition of a per-user table. */
-static const char list_trees[] = "SELECT json_group_array(json_array(tbl_name, name, type)) FROM "
-				 "sqlite_schema WHERE rootpage AND tbl_name NOT GLOB 'sqlite_*' "
-				 "AND tbl_name NOT GLOB 'drover_*' AND tbl_name NOT GLOB '*@'";
+/* The virtual table `trees` has the tables and indexes of one namespace. */
+static const char columns[] =
+	"CREATE TABLE x(table_name, name, type, rows, bytes, exact, namespace HIDDEN, "
+	"PRIMARY KEY(namespace, name)) WITHOUT ROWID";
+enum { TREE_TABLE, TREE_NAME, TREE_TYPE, TREE_ROWS, TREE_BYTES, TREE_EXACT, TREE_NAMESPACE };
+enum { ALL_TABLES, ONE_TABLE, LISTED_TABLES }; /* its plans */
+
+/* For each, its table's name and its own, both followed by a NUL. */
+#define LIST_TREES                                                              \
+	"SELECT group_concat(tbl_name || char(0) || name, char(0)) || char(0) " \
+	"FROM sqlite_schema WHERE tbl_name LIKE '%q%%' AND rootpage"
 
 struct sizes {
+	sqlite3_vtab base;
 	struct service *service;
 	const struct system_asker *who;
 	uint64_t until_ms, give_up_ms;
 	json_t *counted;		   /* by "namespace.name" */
 	char namespace[SQL_NAMESPACE_MAX]; /* the namespace counted last */
 	unsigned singly;		   /* how many of its trees were counted one by one */
-	json_t *all;			   /* its result of drover_sizes(), or NULL */
-	struct buf sql, results;
+	struct buf sql, results, key;
 };
 
-/* Returns the query's only value, or NULL if this node or this user does not have the namespace. */
-static struct value ask(sqlite3_context *c, const char *namespace, const char *sql)
+struct tree_cursor {
+	sqlite3_vtab_cursor base;
+	char namespace[SQL_NAMESPACE_MAX];
+	bool wants_many;	  /* the query lists more than SINGLY_MAX tables */
+	struct buf list;	  /* the result of LIST_TREES */
+	struct slice rest;	  /* of the list */
+	const char *table, *name; /* of the current row; NULL after the last one */
+	const json_t *size;	  /* "[rows,bytes,exact]" or null; NULL: not counted yet */
+};
+
+/* Takes a string that ends with a NUL. NULL: there is none. */
+static const char *take(struct slice *list)
 {
-	struct sizes *s = sqlite3_user_data(c);
+	const uint8_t *text = list->p, *end = list->n ? memchr(text, 0, list->n) : NULL;
+
+	if (!end)
+		return NULL;
+	*list = slice_from(*list, (size_t)(end - text) + 1);
+	return (const char *)text;
+}
+
+/* --- counting --- */
+
+/* Returns the query's only value, or NULL if this node or this user does not have the namespace. A
+ * failure sets the virtual table's error. */
+static struct value ask(struct sizes *s, const char *namespace, const char *sql)
+{
 	struct slice name = slice_str(namespace);
 	struct sql_result r;
 	struct err e;
 	uint64_t id;
 	uint32_t group;
 
-	if (!local_namespace(s->service, name, &id, &group) ||
+	if (s->base.zErrMsg || !local_namespace(s->service, name, &id, &group) ||
 	    !own_filters_pass(s->service->conf, name) ||
 	    !local_privileges(s->service, s->who->user, name, s->who->role))
 		return value_null();
 	buf_clear(&s->results);
 	if (s->who->read(s->who->reader, group, id, sql, &s->results, &e)) {
-		sqlite3_result_error(c, e.text, -1);
+		s->base.zErrMsg = sqlite3_mprintf("%s", e.text);
 		return value_null();
 	}
 
@@ -66,33 +97,6 @@ static struct value ask(sqlite3_context *c, const char *namespace, const char *s
 		       : value_null();
 }
 
-static const char *text_of(sqlite3_value *v)
-{
-	return sqlite3_value_text(v) ? (const char *)sqlite3_value_text(v) : "";
-}
-
-static void trees(sqlite3_context *c, int n, sqlite3_value **values)
-{
-	struct value v = ask(c, text_of(values[0]), list_trees);
-
-	(void)n;
-	if (v.type == VALUE_TEXT)
-		sqlite3_result_text(c, (const char *)v.s.p, (int)v.s.n, SQLITE_TRANSIENT);
-}
-
-/* The name by which the user knows a table; NULL: it is another user's. */
-static void own_name(sqlite3_context *c, int n, sqlite3_value **values)
-{
-	const struct sizes *s = sqlite3_user_data(c);
-	const char *name = text_of(values[0]);
-
-	(void)n;
-	if (!private_is_others(s->who->user, slice_str(name)))
-		sqlite3_result_text(c, name, (int)strcspn(name, "@"), SQLITE_TRANSIENT);
-	else if (s->who->admin)
-		sqlite3_result_value(c, values[0]);
-}
-
 static unsigned left_ms(const struct sizes *s)
 {
 	uint64_t now_ms = clock_mono_ms();
@@ -100,61 +104,230 @@ static unsigned left_ms(const struct sizes *s)
 	return now_ms < s->until_ms ? (unsigned)(s->until_ms - now_ms) : 0;
 }
 
-/* Returns a new reference, or NULL if the pass over all trees has not begun or not reached it. */
-static json_t *count_with_all(sqlite3_context *c, const char *namespace, const char *name)
+static const char *key_of(struct sizes *s, const char *namespace, const char *name)
 {
-	struct sizes *s = sqlite3_user_data(c);
-
-	if (strcmp(s->namespace, namespace) != 0) {
-		snprintf(s->namespace, sizeof s->namespace, "%s", namespace);
-		json_decref(s->all);
-		s->all = NULL;
-		s->singly = 0;
-	}
-	if (s->singly++ == SINGLY_MAX) {
-		buf_clear(&s->sql);
-		buf_printf(&s->sql, "SELECT drover_sizes(%u)", left_ms(s) / 2);
-		struct value v = ask(c, namespace, buf_str(&s->sql));
-		if (v.type == VALUE_TEXT)
-			s->all = json_loadb((const char *)v.s.p, v.s.n, 0, NULL);
-	}
-	buf_clear(&s->sql);
-	buf_put_hex(&s->sql, slice_str(name));
-	return json_incref(json_object_get(s->all, buf_str(&s->sql)));
+	buf_clear(&s->key);
+	buf_put_text(&s->key, namespace);
+	buf_put_text(&s->key, ".");
+	buf_put_text(&s->key, name);
+	return buf_str(&s->key);
 }
 
-static json_t *count_singly(sqlite3_context *c, const char *namespace, const char *name)
+/* Counts the trees that one pass reaches in half of the remaining time. */
+static void count_all(struct sizes *s, const char *namespace)
 {
-	struct sizes *s = sqlite3_user_data(c);
+	buf_clear(&s->sql);
+	buf_printf(&s->sql, "SELECT drover_sizes(%u)", left_ms(s) / 2);
+	struct value v = ask(s, namespace, buf_str(&s->sql));
+	struct slice all = v.type == VALUE_BLOB ? v.s : slice_str("");
+	for (const char *name, *size; (name = take(&all)) && (size = take(&all));) {
+		const char *key = key_of(s, namespace, name);
+		if (!json_object_get(s->counted, key))
+			json_object_set_new_nocheck(s->counted, key, json_string_nocheck(size));
+	}
+}
 
+static json_t *count_singly(struct sizes *s, const struct tree_cursor *c)
+{
 	if (s->singly > SINGLY_MAX && clock_mono_ms() >= s->give_up_ms)
 		return json_null();
 	buf_clear(&s->sql);
 	buf_put_text(&s->sql, "SELECT drover_size(");
-	buf_put_quoted(&s->sql, '\'', slice_str(name));
+	buf_put_quoted(&s->sql, '\'', slice_str(c->name));
 	/* One large table leaves time for the others. */
 	buf_printf(&s->sql, ", %u)", left_ms(s) * 3 / 4);
-	struct value v = ask(c, namespace, buf_str(&s->sql));
-	return v.type == VALUE_TEXT ? json_stringn((const char *)v.s.p, v.s.n) : NULL;
+	struct value v = ask(s, c->namespace, buf_str(&s->sql));
+	return v.type == VALUE_TEXT ? json_stringn((const char *)v.s.p, v.s.n) : json_null();
 }
 
-static void size(sqlite3_context *c, int n, sqlite3_value **values)
+/* A tree has the same size wherever the query sees it. NULL: no memory. */
+static const json_t *count(struct sizes *s, const struct tree_cursor *c)
 {
-	struct sizes *s = sqlite3_user_data(c);
-	const char *namespace = text_of(values[0]), *name = text_of(values[1]);
-	char *key = sqlite3_mprintf("%s.%s", namespace, name);
+	json_t *size = json_object_get(s->counted, key_of(s, c->namespace, c->name));
 
-	(void)n;
-	if (!json_object_get(s->counted, key)) {
-		json_t *counted = count_with_all(c, namespace, name);
-		json_object_set_new_nocheck(s->counted, key,
-					    counted ? counted : count_singly(c, namespace, name));
+	if (size)
+		return size;
+	if (strcmp(s->namespace, c->namespace) != 0) {
+		snprintf(s->namespace, sizeof s->namespace, "%s", c->namespace);
+		s->singly = 0;
 	}
+	if (c->wants_many && s->singly < SINGLY_MAX)
+		s->singly = SINGLY_MAX;
+	if (s->singly++ == SINGLY_MAX)
+		count_all(s, c->namespace);
+	const char *key = key_of(s, c->namespace, c->name);
+	if (!json_object_get(s->counted, key))
+		json_object_set_new_nocheck(s->counted, key, count_singly(s, c));
+	return json_object_get(s->counted, key);
+}
 
-	if (json_is_string(json_object_get(s->counted, key)))
-		sqlite3_result_text(c, json_string_value(json_object_get(s->counted, key)), -1,
+/* --- the virtual table --- */
+
+static int on_connect(sqlite3 *db, void *sizes, int argc, const char *const *argv,
+		      sqlite3_vtab **ret_table, char **ret_error)
+{
+	(void)argc, (void)argv, (void)ret_error;
+	*ret_table = sizes;
+	sqlite3_vtab_config(db, SQLITE_VTAB_INNOCUOUS);
+	return sqlite3_declare_vtab(db, columns);
+}
+
+static int on_disconnect(sqlite3_vtab *table)
+{
+	(void)table; /* it belongs to the module */
+	return SQLITE_OK;
+}
+
+/* Takes the namespace, and constant names of tables. SQLite still compares those itself. */
+static int on_plan(sqlite3_vtab *table, sqlite3_index_info *info)
+{
+	int namespace = -1;
+	sqlite3_value *constant;
+
+	(void)table;
+	for (int i = 0; i < info->nConstraint; i++) {
+		const struct sqlite3_index_constraint *c = &info->aConstraint[i];
+		if (!c->usable || c->op != SQLITE_INDEX_CONSTRAINT_EQ)
+			continue;
+		if (c->iColumn == TREE_NAMESPACE)
+		namespace = i;
+		if (c->iColumn != TREE_TABLE || info->idxNum != ALL_TABLES ||
+		    sqlite3_stricmp(sqlite3_vtab_collation(info, i), "RTRIM") == 0)
+			continue;
+		if (sqlite3_vtab_in(info, i, 1))
+			info->idxNum = LISTED_TABLES;
+		else if (sqlite3_vtab_rhs_value(info, i, &constant) == SQLITE_OK)
+			info->idxNum = ONE_TABLE;
+		info->aConstraintUsage[i].argvIndex = info->idxNum != ALL_TABLES ? 2 : 0;
+	}
+	if (namespace < 0)
+		return SQLITE_CONSTRAINT;
+	info->aConstraintUsage[namespace].argvIndex = 1;
+	info->aConstraintUsage[namespace].omit = true;
+	info->estimatedCost = info->idxNum == ALL_TABLES ? 1000 : 10;
+	return SQLITE_OK;
+}
+
+static int on_open(sqlite3_vtab *table, sqlite3_vtab_cursor **ret_cursor)
+{
+	struct tree_cursor *c = calloc(1, sizeof *c);
+
+	(void)table;
+	if (!c)
+		return SQLITE_NOMEM;
+	buf_init(&c->list, SCHEMA_BYTES_MAX);
+	*ret_cursor = &c->base;
+	return SQLITE_OK;
+}
+
+static int on_close(sqlite3_vtab_cursor *cursor)
+{
+	buf_done(&((struct tree_cursor *)cursor)->list);
+	free(cursor);
+	return SQLITE_OK;
+}
+
+/* A name that ends with @ is only the definition of a per-user table. */
+static bool is_shown(const struct system_asker *who, struct slice table)
+{
+	return !slice_begins(table, "sqlite_") && !slice_begins(table, "drover_") &&
+	       !slice_ends(table, "@") && (who->admin || !private_is_others(who->user, table));
+}
+
+static int on_next(sqlite3_vtab_cursor *cursor)
+{
+	const struct system_asker *who = ((struct sizes *)cursor->pVtab)->who;
+	struct tree_cursor *c = (struct tree_cursor *)cursor;
+
+	c->size = NULL;
+	do {
+		c->table = take(&c->rest);
+		c->name = take(&c->rest);
+	} while (c->name && !is_shown(who, slice_str(c->table)));
+	return SQLITE_OK;
+}
+
+static const char *text_of(sqlite3_value *v)
+{
+	const unsigned char *text =
+		sqlite3_value_type(v) == SQLITE_TEXT ? sqlite3_value_text(v) : NULL;
+
+	return text ? (const char *)text : "";
+}
+
+/* Shortens the prefix to the ASCII that the name begins with too, in any case. */
+static void keep_common(char *prefix, const char *name)
+{
+	for (; *prefix && isascii(*name) && tolower(*name) == tolower((unsigned char)*prefix);
+	     name++)
+		prefix++;
+	*prefix = 0;
+}
+
+static int on_filter(sqlite3_vtab_cursor *cursor, int plan, const char *unused, int n,
+		     sqlite3_value **values)
+{
+	struct sizes *s = (struct sizes *)cursor->pVtab;
+	struct tree_cursor *c = (struct tree_cursor *)cursor;
+	sqlite3_value *name = plan == ONE_TABLE ? values[1] : NULL;
+	int rc = plan == LISTED_TABLES ? sqlite3_vtab_in_first(values[1], &name) : SQLITE_OK;
+	char prefix[PREFIX_BYTES_MAX];
+	unsigned names_n = 0;
+
+	(void)unused, (void)n;
+	snprintf(prefix, sizeof prefix, "%s", name ? text_of(name) : "");
+	for (; rc == SQLITE_OK && name; names_n++) {
+		keep_common(prefix, text_of(name));
+		rc = plan == LISTED_TABLES ? sqlite3_vtab_in_next(values[1], &name) : SQLITE_DONE;
+	}
+	if (rc != SQLITE_OK && rc != SQLITE_DONE)
+		return rc;
+	c->wants_many = names_n > SINGLY_MAX;
+	snprintf(c->namespace, sizeof c->namespace, "%s", text_of(values[0]));
+
+	char *sql = sqlite3_mprintf(LIST_TREES, prefix);
+	if (!sql)
+		return SQLITE_NOMEM;
+	struct value list = ask(s, c->namespace, sql);
+	sqlite3_free(sql);
+	buf_clear(&c->list);
+	if (list.type == VALUE_TEXT)
+		buf_append(&c->list, list.s.p, list.s.n);
+	c->rest = buf_slice(&c->list);
+	return s->base.zErrMsg ? SQLITE_ERROR : buf_ok(&c->list) ? on_next(cursor) : SQLITE_NOMEM;
+}
+
+static int on_eof(sqlite3_vtab_cursor *cursor)
+{
+	return !((struct tree_cursor *)cursor)->name;
+}
+
+static int on_column(sqlite3_vtab_cursor *cursor, sqlite3_context *result, int column)
+{
+	struct sizes *s = (struct sizes *)cursor->pVtab;
+	struct tree_cursor *c = (struct tree_cursor *)cursor;
+
+	if (column < TREE_ROWS || column == TREE_NAMESPACE) {
+		const char *text = column == TREE_NAMESPACE		? c->namespace
+				   : column == TREE_TABLE		? c->table
+				   : column == TREE_NAME		? c->name
+				   : strcasecmp(c->name, c->table) == 0 ? "table"
+									: "index";
+		/* Users know their own per-user tables by the name before the @. */
+		bool own =
+			column == TREE_TABLE && !private_is_others(s->who->user, slice_str(text));
+		sqlite3_result_text(result, text, (int)strcspn(text, own ? "@" : ""),
 				    SQLITE_TRANSIENT);
-	sqlite3_free(key);
+		return SQLITE_OK;
+	}
+	if (!c->size && !(c->size = count(s, c)))
+		return SQLITE_NOMEM;
+	const char *number = json_string_value(c->size);
+	for (int i = TREE_ROWS; number && i < column; i++)
+		number = strchr(number + 1, ',');
+	if (number)
+		sqlite3_result_int64(result, strtoll(number + 1, NULL, 10));
+	return s->base.zErrMsg ? SQLITE_ERROR : SQLITE_OK;
 }
 
 static void sizes_free(void *ctx)
@@ -162,7 +335,7 @@ static void sizes_free(void *ctx)
 	struct sizes *s = ctx;
 
 	json_decref(s->counted);
-	json_decref(s->all);
+	buf_done(&s->key);
 	buf_done(&s->sql);
 	buf_done(&s->results);
 	free(s);
@@ -170,7 +343,15 @@ static void sizes_free(void *ctx)
 
 int table_sizes_define(sqlite3 *db, struct service *svc, const struct system_asker *who)
 {
-	const int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC;
+	static const sqlite3_module module = {.xConnect = on_connect,
+					      .xBestIndex = on_plan,
+					      .xDisconnect = on_disconnect,
+					      .xOpen = on_open,
+					      .xClose = on_close,
+					      .xFilter = on_filter,
+					      .xNext = on_next,
+					      .xEof = on_eof,
+					      .xColumn = on_column};
 	uint32_t allowed_ms = svc->conf->statement_ms / 4;
 	struct sizes *s = malloc(sizeof *s);
 
@@ -183,14 +364,14 @@ int table_sizes_define(sqlite3 *db, struct service *svc, const struct system_ask
 				    clock_mono_ms() +
 				    (allowed_ms < TABLE_SIZES_MS ? allowed_ms : TABLE_SIZES_MS)};
 	s->give_up_ms = clock_mono_ms() + 2 * (uint64_t)allowed_ms;
+	buf_init(&s->key, SCHEMA_BYTES_MAX);
 	buf_init(&s->sql, SCHEMA_BYTES_MAX);
 	buf_init(&s->results, SCHEMA_BYTES_MAX);
-	if (sqlite3_create_function_v2(db, "size", 2, flags, s, size, NULL, NULL, sizes_free) ||
-	    sqlite3_create_function(db, "trees", 1, flags, s, trees, NULL, NULL) ||
-	    sqlite3_create_function(db, "own_name", 1, flags, s, own_name, NULL, NULL))
-		return SQLITE_NOMEM;
-	/* The first use of json_each declares a table, which the authorizer would refuse later. */
-	int rc = sqlite3_exec(db, "SELECT * FROM json_each(NULL)", NULL, NULL, NULL);
+	int rc = sqlite3_create_module_v2(db, "trees", &module, s, sizes_free);
+	/* The first use of a function declares its table, which the authorizer would refuse later.
+	 */
+	if (!rc)
+		rc = sqlite3_exec(db, "SELECT * FROM json_each(NULL), trees('')", NULL, NULL, NULL);
 	return rc ? rc : sqlite3_exec(db, view, NULL, NULL, NULL);
 }
 

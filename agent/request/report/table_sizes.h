@@ -1,9 +1,9 @@
 /* system.table_sizes: the rows and bytes of each table and index, counted from their pages.
  *
- * It is a view over functions, so that only the tables which a query selects are read. A query
- * counts for TABLE_SIZES_MS. What is left then is extrapolated from the pages read so far, at least
- * a megabyte of each, and has exact = 0. In a namespace with very many tables, those that are not
- * reached in half of statement_ms have NULL.
+ * It is a view over a virtual table, so that only the tables which a query selects are read. A
+ * query counts for TABLE_SIZES_MS. What is left then is extrapolated from the pages read so far, at
+ * least a megabyte of each, and has exact = 0. In a namespace with very many tables, those that are
+ * not reached in half of statement_ms have NULL.
  *
  * Threads: a worker of the pool.
  */

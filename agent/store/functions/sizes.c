@@ -79,31 +79,28 @@ static void size(sqlite3_context *c, int n, sqlite3_value **values)
 				    -1, sqlite3_free);
 }
 
-static void put_size(struct buf *json, const char *name, const struct btree_walk *w)
+static void put_size(struct buf *list, const char *name, const struct btree_walk *w)
 {
-	buf_put_text(json, json->len > 1 ? ",\"" : "\"");
-	buf_put_hex(json, slice_str(name));
-	buf_printf(json, "\":\"[%" PRId64 ",%" PRId64 ",1]\"", w->rows, w->bytes);
+	buf_printf(list, "%s%c[%" PRId64 ",%" PRId64 ",1]%c", name, 0, w->rows, w->bytes, 0);
 }
 
 static void all_sizes(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	uint64_t until_ms = clock_mono_ms() + (uint32_t)sqlite3_value_int(values[0]);
-	struct buf json, tree;
+	struct buf list, tree;
 	struct btree_walk w = {0};
 	sqlite3_stmt *st;
 
 	(void)n;
-	buf_init(&json, ALL_BYTES_MAX);
+	buf_init(&list, ALL_BYTES_MAX);
 	buf_init(&tree, ALL_BYTES_MAX);
-	buf_put_text(&json, "{");
 	int rc = sqlite3_prepare_v2(sqlite3_context_db_handle(c), PAGES, -1, &st, NULL);
-	while (st && clock_mono_ms() < until_ms && json.len < ALL_BYTES_MAX / 2 &&
+	while (st && clock_mono_ms() < until_ms && list.len < ALL_BYTES_MAX / 2 &&
 	       (rc = sqlite3_step(st)) == SQLITE_ROW) {
 		const char *path = (const char *)sqlite3_column_text(st, 0);
 		if (path && strcmp(path, "/") == 0) { /* a root page */
 			if (w.bytes)
-				put_size(&json, buf_str(&tree), &w);
+				put_size(&list, buf_str(&tree), &w);
 			w = (struct btree_walk){0};
 			buf_clear(&tree);
 			buf_append(&tree, sqlite3_column_text(st, 5),
@@ -112,16 +109,15 @@ static void all_sizes(sqlite3_context *c, int n, sqlite3_value **values)
 		count_page(&w, st, path ? path : "", sqlite3_column_int(st, 1));
 	}
 	if (rc == SQLITE_DONE && w.bytes)
-		put_size(&json, buf_str(&tree), &w);
-	buf_put_text(&json, "}");
+		put_size(&list, buf_str(&tree), &w);
 	sqlite3_finalize(st);
 	if (rc != SQLITE_OK && rc != SQLITE_ROW && rc != SQLITE_DONE)
 		sqlite3_result_error_code(c, rc);
-	else if (!buf_ok(&json) || !buf_ok(&tree))
+	else if (!buf_ok(&list) || !buf_ok(&tree))
 		sqlite3_result_error_nomem(c);
 	else
-		sqlite3_result_text(c, buf_str(&json), (int)json.len, SQLITE_TRANSIENT);
-	buf_done(&json);
+		sqlite3_result_blob(c, buf_str(&list), (int)list.len, SQLITE_TRANSIENT);
+	buf_done(&list);
 	buf_done(&tree);
 }
 

@@ -3,8 +3,8 @@
  * The SQL function drover_size(name, ms) returns '[rows,bytes,exact]'. If counting takes longer
  * than `ms`, the rest is extrapolated and `exact` is 0.
  *
- * Each call searches sqlite_schema. drover_sizes(ms) does so once, and returns a JSON object with
- * those strings for all tables and indexes that it can finish in `ms`, by their names in hex.
+ * Each call searches sqlite_schema. drover_sizes(ms) does so once, and returns a blob with the
+ * name and that string of each table and index that it can finish in `ms`, each followed by a NUL.
  *
  * Threads: as the connection's.
  */

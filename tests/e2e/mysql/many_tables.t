@@ -41,4 +41,14 @@ is "$(my 2 "SHOW TABLE STATUS LIKE 't\\_7'" | cut -f 1,5)" $'t_7\t2' 'also for t
 is "$(my 3 "SELECT count(*), sum(table_rows), sum(data_length), sum(index_length)
 	FROM information_schema.TABLES WHERE table_name LIKE 't\\_%'")" $'120\t240\t491520\t491520' \
 	'all tables are measured'
+is "$(my 1 "SELECT table_name, table_rows FROM information_schema.TABLES
+	WHERE table_name IN ('T_7', 'r1', 't_70') ORDER BY 1" | xargs)" 'r1 1 t_7 2 t_70 2' 'and so are some'
+is "$(my 1 "SELECT count(*) FROM system.table_sizes WHERE table_name = 't_1';
+	SELECT count(*) FROM system.table_sizes WHERE table_name = 'T_1' COLLATE NOCASE;
+	SELECT count(*) FROM system.table_sizes WHERE table_name = 't_1  ' COLLATE RTRIM;
+	SELECT count(*) FROM system.table_sizes WHERE table_name IN ('t_1', 't_100', NULL, 5);
+	SELECT count(*) FROM system.table_sizes WHERE table_name = 't_1' OR table_name = 'r2' AND type = 'table'" |
+	xargs)" '2 2 2 4 3' 'system.table_sizes finds tables and their indexes by name'
+is "$(my 1 "CREATE TABLE \`q\"\\'é%\` (id INT PRIMARY KEY); SHOW TABLE STATUS LIKE 'q%'" | cut -f 5,7)" \
+	$'0\t4096' 'also one with special characters in its name'
 finish

@@ -307,6 +307,116 @@ static void information_schema_has_only_rows_that_can_match(void **state)
 	assert_false(lists_customer(state, "TABLE_SCHEMA COLLATE utf8_bin IN ('x')", ""));
 }
 
+static const char *only_main(void *ctx, size_t i)
+{
+	(void)ctx;
+	return i ? NULL : "main";
+}
+
+static void create_children(void **state, unsigned from, unsigned to)
+{
+	char sql[200];
+
+	((struct session *)*state)->context.databases = only_main;
+	for (unsigned i = from; i < to; i++) {
+		snprintf(sql, sizeof sql,
+			 "CREATE TABLE t%u (id INT PRIMARY KEY, c%u INT, "
+			 "CONSTRAINT fk%u FOREIGN KEY (c%u) REFERENCES %s (id))",
+			 i, i, i, i, i == 7 ? "sale" : "customer");
+		RUN(sql);
+	}
+}
+
+#define T "information_schema.tables t"
+#define C "information_schema.columns c"
+#define K "information_schema.key_column_usage k"
+#define R "information_schema.referential_constraints r"
+
+static void the_plan_for_one_table_does_not_grow_with_the_others(void **state)
+{
+	static const char *const queries[][2] = {
+		{"SELECT column_name FROM " T " JOIN " C " ON c.table_schema = t.table_schema AND "
+		 "c.table_name = t.table_name WHERE t.table_name = 't7' ORDER BY 1",
+		 "c7;id;"},
+		{"SELECT column_name FROM " C ", " T
+		 " WHERE BINARY t.table_name = c.table_name AND "
+		 "t.table_name LIKE 't7' ORDER BY 1",
+		 "c7;id;"},
+		{"SELECT column_name FROM " T " LEFT JOIN " C " USING (table_name) "
+		 "WHERE t.table_name IN ('t7', 'none') ORDER BY 1",
+		 "c7;id;"},
+		{"SELECT table_type FROM " C " RIGHT JOIN " T " ON c.table_name = 'none' "
+		 "WHERE t.table_name = 't7'",
+		 "BASE TABLE;"},
+		{"SELECT column_name, r.referenced_table_name FROM " K " JOIN " R " ON "
+		 "r.constraint_name = k.constraint_name WHERE k.table_name = 't7'",
+		 "c7,sale;"},
+		{"SELECT column_name FROM " R " JOIN " K
+		 " USING (constraint_schema, constraint_name) "
+		 "WHERE r.table_name = 't7'",
+		 "c7;"},
+		{"SELECT column_name FROM " T " JOIN " K " ON k.table_name = t.table_name JOIN " R
+		 " ON r.constraint_name = k.constraint_name WHERE t.table_name = 't7'",
+		 "c7;"},
+		{"SELECT table_name FROM " K " WHERE referenced_table_name = 'sale'", "t7;"},
+		{"SELECT table_name FROM " C " WHERE column_name = 'C7'", "t7;"},
+		{"SHOW TABLES LIKE 't7'", "t7;"},
+	};
+	size_t bytes[sizeof queries / sizeof *queries];
+
+	create_children(state, 7, 8);
+	for (size_t i = 0; i < sizeof bytes / sizeof *bytes; i++) {
+		EXPECT(queries[i][0], queries[i][1]);
+		bytes[i] = plan_statement(&plan, 0).n;
+	}
+	create_children(state, 65, 85);
+	for (size_t i = 0; i < sizeof bytes / sizeof *bytes; i++) {
+		EXPECT(queries[i][0], queries[i][1]);
+		if (plan_statement(&plan, 0).n != bytes[i])
+			fail_msg("it has grown: %s", queries[i][0]);
+	}
+}
+
+static void joins_of_information_schema_lose_no_rows(void **state)
+{
+	char sql[3000] = "CREATE TABLE wide (id INT";
+
+	create_children(state, 7, 9);
+	/* The condition of an outer join does not restrict its preserved side. */
+	EXPECT("SELECT t.table_name, column_name FROM " T " LEFT JOIN " C " ON c.table_name = "
+	       "t.table_name AND t.table_name = 't7' AND column_name = 'id' ORDER BY 1",
+	       "customer,NULL;sale,NULL;t7,id;t8,NULL;");
+	EXPECT("SELECT count(*) FROM " C " RIGHT JOIN " T " ON t.table_name = c.table_name AND "
+	       "c.table_name = 't7'",
+	       "5;");
+	EXPECT("SELECT t.table_name FROM " T " LEFT JOIN " R " ON r.table_name = t.table_name "
+	       "WHERE r.constraint_name = 'fk7' OR r.constraint_name IS NULL ORDER BY 1",
+	       "customer;sale;t7;");
+	EXPECT("SELECT count(*) FROM " T " JOIN " C " ON c.table_name = t.table_name OR "
+	       "column_name = 'day' WHERE t.table_name = 't7'",
+	       "3;");
+	EXPECT("SELECT count(*) FROM " K " JOIN information_schema.key_column_usage o ON "
+	       "o.referenced_table_name <=> k.referenced_table_name WHERE k.table_name = 'sale'",
+	       "5;");
+	EXPECT("SELECT column_name FROM " R " JOIN " C " ON c.table_name = r.referenced_table_name "
+	       "WHERE r.table_name = 't7' ORDER BY 1",
+	       "customer;day;id;price;");
+
+	RUN("CREATE TABLE `s\xc3\xa1"
+	    "le` (n INT)");
+	EXPECT("SELECT count(*) FROM " T " JOIN " C " ON c.table_name = t.table_name "
+	       "WHERE t.table_name = 'sale'",
+	       "5;");
+
+	/* More values than are listed. */
+	for (unsigned i = 0; i < 200; i++)
+		snprintf(sql + strlen(sql), sizeof sql - strlen(sql), ", c%u INT", 199 - i);
+	RUN(strcat(sql, ")"));
+	EXPECT("SELECT k.table_name FROM " C " JOIN " K " ON k.column_name = c.column_name "
+	       "WHERE c.table_name = 'wide' AND c.column_name <> 'id' ORDER BY 1",
+	       "t7;t8;");
+}
+
 static bool may_only_select(void *ctx, struct slice account, struct slice database,
 			    struct slice table, uint32_t *ret_privileges)
 {
@@ -544,6 +654,8 @@ int main(void)
 		TEST(bad_definitions_get_mysql_errors),
 		TEST(show_reports_the_mysql_definitions),
 		TEST(information_schema_has_only_rows_that_can_match),
+		TEST(the_plan_for_one_table_does_not_grow_with_the_others),
+		TEST(joins_of_information_schema_lose_no_rows),
 		TEST(the_session_state_is_an_input),
 		TEST(what_needs_io_is_left_to_the_caller),
 		TEST(a_range_is_counted_only_if_another_key_could_give_the_order),
