@@ -219,10 +219,10 @@ static int compare(const struct defined_table *old, const struct defined_table *
 	buf_done(&now);
 	buf_done(&then);
 	/* The first AUTOINCREMENT creates this table. */
-	const char *sequence = "SELECT count(*) FROM sqlite_schema WHERE name='sqlite_sequence'";
+	const char *sequence = "SELECT 1 FROM sqlite_schema WHERE name='sqlite_sequence'";
 	if (!code)
 		code = connection_int(new->c, sequence, 0, &counts, e);
-	if (!code)
+	if (!code && counts)
 		code = connection_int(old->c, sequence, 0, &counted, e);
 	if (!code && counts > counted)
 		code = err_set(e, ERR_UNSUPPORTED,
