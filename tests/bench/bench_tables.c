@@ -2,8 +2,8 @@
  *
  * tables_load, tables_load_follower and tables_load_plain load a mariadb-dump of TABLES tables
  * (2,000) in alternating runs: at the leader, at a follower, and at the leader without
- * mysql_defaults. tables_changes times single schema changes, and the first query after each, among
- * 50 tables and among TABLES_MANY (5,000). */
+ * mysql_defaults. tables_changes times single schema changes, the first query after each, and
+ * queries of information_schema, among 50 tables and among TABLES_MANY (5,000). */
 #include "tests/bench/agents.h"
 #include "tests/bench/mariadb.h"
 #include "tests/bench/node_figures.h"
@@ -246,8 +246,27 @@ static const struct {
 	{"drop", "DROP TABLE", "DROP TABLE x"},
 	{"write", "first write after each", "UPDATE t1 SET note = 'x' WHERE id = 1"},
 	{"query", "first query after each", "SELECT name FROM t0 WHERE id = 1"},
+	{"show_one", "SHOW TABLES LIKE", "SHOW TABLES LIKE 't24'"},
+	{"show_columns", "SHOW COLUMNS", "SHOW FULL COLUMNS FROM t24"},
+	{"status", "one table's size", "SHOW TABLE STATUS LIKE 't24'"},
+	{"columns", "one table's TABLES and COLUMNS",
+	 "SELECT c.column_name FROM information_schema.TABLES t JOIN information_schema.COLUMNS c "
+	 "ON c.table_schema = t.table_schema AND c.table_name = t.table_name "
+	 "WHERE t.table_schema = 'main' AND t.table_name = 't24'"},
+	{"foreign_keys", "one table's foreign keys",
+	 "SELECT k.column_name, r.delete_rule FROM information_schema.KEY_COLUMN_USAGE k JOIN "
+	 "information_schema.REFERENTIAL_CONSTRAINTS r ON r.constraint_name = k.constraint_name "
+	 "AND "
+	 "r.constraint_schema = k.table_schema WHERE k.table_schema = 'main' AND k.table_name = "
+	 "'t24'"},
+	{"all_columns", "all columns",
+	 "SELECT table_name, column_name FROM information_schema.COLUMNS WHERE table_schema = "
+	 "'main'"},
+	{"all_sizes", "all sizes",
+	 "SELECT SUM(data_length + index_length) FROM information_schema.TABLES WHERE table_schema "
+	 "= 'main'"},
 };
-enum { CHANGES = 4, WRITE = CHANGES, QUERY, KINDS };
+enum { CHANGES = 4, WRITE = CHANGES, QUERY, LISTINGS, KINDS = sizeof changes / sizeof *changes };
 
 static int time_one(struct bench *b, const struct session *s, unsigned kind, struct figure *all)
 {
@@ -271,7 +290,11 @@ static int time_changes(struct bench *b, const struct session *s, unsigned table
 		if (!rc)
 			rc = time_one(b, s, QUERY, all);
 	}
-	for (unsigned kind = 0; kind < KINDS && !rc; kind++) {
+	unsigned kinds = s->mysql ? KINDS : LISTINGS;
+	for (unsigned kind = LISTINGS; kind < kinds; kind++)
+		for (unsigned i = 0; i < REPEATS && !rc; i++)
+			rc = time_one(b, s, kind, all);
+	for (unsigned kind = 0; kind < kinds && !rc; kind++) {
 		snprintf(name, sizeof name, "tables_%u_%s_%s", tables, s->name, changes[kind].name);
 		snprintf(what, sizeof what, "%u tables, %s: %s", tables, s->what,
 			 changes[kind].what);
