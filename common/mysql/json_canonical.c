@@ -50,13 +50,26 @@ struct json_member {
 	uint32_t place;
 };
 
+static int compare_keys(struct slice p, struct slice q)
+{
+	return p.n != q.n || !p.n ? (p.n > q.n) - (p.n < q.n) : memcmp(p.p, q.p, p.n);
+}
+
 static int by_key(const void *a, const void *b)
 {
 	const struct json_member *x = a, *y = b;
-	struct slice p = x->node->key, q = y->node->key;
-	int order = p.n != q.n || !p.n ? (p.n > q.n) - (p.n < q.n) : memcmp(p.p, q.p, p.n);
+	int order = compare_keys(x->node->key, y->node->key);
 
 	return order ? order : x->place < y->place ? -1 : 1;
+}
+
+/* Stored documents are. */
+static bool is_sorted(const struct json_node *object)
+{
+	for (const struct json_node *m = object->first; m && m->next; m = m->next)
+		if (compare_keys(m->key, m->next->key) >= 0)
+			return false;
+	return true;
 }
 
 static void sort_members(struct json_tree *t, struct json_node *object)
@@ -87,7 +100,7 @@ void json_canonical(struct json_tree *t, struct json_node *node, bool numbers)
 		node->text = json_double(t, number_of_text(node->text));
 	for (struct json_node *m = node->first; m; m = m->next)
 		json_canonical(t, m, numbers);
-	if (node->kind == JSON_NODE_OBJECT && node->n > 1)
+	if (node->kind == JSON_NODE_OBJECT && !is_sorted(node))
 		sort_members(t, node);
 }
 

@@ -103,10 +103,12 @@ static struct slice string(struct json_tree_reader *r)
 	if (!take(r, '"'))
 		return slice_of(begin, 0);
 	begin = r->p - 1;
-	for (; r->p < r->end && *r->p >= ' '; r->p++) {
-		if (*r->p == '"')
-			return slice_of(begin, (size_t)(++r->p - begin));
-		if (*r->p == '\\' && ++r->p == r->end)
+	for (const uint8_t *p = r->p, *end = r->end; p < end && *p >= ' '; p++) {
+		if (*p == '"') {
+			r->p = p + 1;
+			return slice_of(begin, (size_t)(r->p - begin));
+		}
+		if (*p == '\\' && ++p == end)
 			break;
 	}
 	return slice_of(begin, 0);

@@ -249,7 +249,7 @@ int weights_compare(enum weights w, struct slice a, struct slice b)
 	}
 	if (a.n && b.n)
 		order = compare_ascii(rule, *a.p, *b.p);
-	if (!a.n && !b.n)
+	if (!order && slice_eq(a, b))
 		return 0;
 	for (const struct weight_level *l = rule->levels;
 	     !order && l < rule->levels + rule->levels_n; l++)
