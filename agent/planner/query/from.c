@@ -77,7 +77,8 @@ static struct from_part add(struct from *f, struct scope_table *t, const struct 
 }
 
 /* Can the query reach the columns of `outer` past its own tables? An alias or a query of WITH can,
- * being expanded where it is used, and so can HAVING, which sees only some columns. */
+ * being expanded where it is used, and so can HAVING, which sees only some columns, and ON, which
+ * sees only some tables. */
 static bool reaches_past(struct emit *m, const struct ast *select, const struct scope *outer)
 {
 	for (uint32_t i = 0; i < outer->items_n && emit_ok(m); i++) {
@@ -87,7 +88,8 @@ static bool reaches_past(struct emit *m, const struct ast *select, const struct 
 		    scope_uses_name(select, item->name))
 			return true;
 	}
-	return m->ctes || ast_find(select, AST_HAVING);
+	return m->ctes || ast_find(select, AST_HAVING) ||
+	       ast_has(ast_find(select, AST_FROM), AST_ON);
 }
 
 /* Gives the table another alias in SQLite if it would hide an outer table that is needed. */

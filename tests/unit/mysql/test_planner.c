@@ -307,6 +307,16 @@ static void information_schema_has_only_rows_that_can_match(void **state)
 	assert_false(lists_customer(state, "TABLE_SCHEMA COLLATE utf8_bin IN ('x')", ""));
 }
 
+static void a_later_table_does_not_hide_an_outer_one_from_on(void **state)
+{
+	RUN("CREATE TABLE p (id INT PRIMARY KEY)");
+	RUN("INSERT INTO p VALUES (1), (2)");
+	EXPECT("SELECT (SELECT GROUP_CONCAT(a.id) FROM p a JOIN p b ON a.id = x.id AND b.id = 1, p "
+	       "x "
+	       "WHERE x.id = 2) FROM p x WHERE x.id = 1",
+	       "1;");
+}
+
 static const char *only_main(void *ctx, size_t i)
 {
 	(void)ctx;
@@ -654,6 +664,7 @@ int main(void)
 		TEST(bad_definitions_get_mysql_errors),
 		TEST(show_reports_the_mysql_definitions),
 		TEST(information_schema_has_only_rows_that_can_match),
+		TEST(a_later_table_does_not_hide_an_outer_one_from_on),
 		TEST(the_plan_for_one_table_does_not_grow_with_the_others),
 		TEST(joins_of_information_schema_lose_no_rows),
 		TEST(the_session_state_is_an_input),
