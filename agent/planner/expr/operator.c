@@ -7,6 +7,7 @@
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/times.h"
+#include "common/mysql/number.h"
 
 #include <string.h>
 
@@ -158,7 +159,7 @@ static struct typed divisor(struct emit *m, struct typed t)
 
 	if (!emit_has_mode(m, MODE_ERROR_FOR_DIVISION_BY_ZERO))
 		return t;
-	m->warns = true;
+	m->warns |= !t.node || t.node->kind != AST_INTEGER || number_of_text(t.node->text) == 0;
 	return VALUE(m, t, "my_divisor(%,%)", t, writes);
 }
 
