@@ -312,7 +312,8 @@ struct plan {
 	/* SET, SELECT … INTO: the variables' names, each ended by a NUL */
 	struct buf names;
 	uint32_t names_n;
-	bool explains;	 /* SQLite's plan is shown as MySQL's: explain.h */
+	/* In `memory`, if SQLite's plan is shown as MySQL's (explanation.h); or NULL. */
+	struct explanation *explanation;
 	bool finds_rows; /* the last statement's only value is for FOUND_ROWS() */
 	/* The statement, from 1, that queries the warnings and ids of the earlier ones; 0: none. */
 	unsigned warned;

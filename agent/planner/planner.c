@@ -20,6 +20,7 @@
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/dump/dump_definition.h"
 #include "agent/planner/error_forms.h"
+#include "agent/planner/explanation.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/finish.h"
@@ -125,31 +126,16 @@ static bool is_on_rows(const struct ast *x)
 	       x->kind == AST_DELETE;
 }
 
-/* EXPLAIN shows the query plan of the first SQLite statement that x becomes. With a FORMAT, the
- * result keeps SQLite's own columns. */
 static void explain(struct emit *m, const struct ast *x)
 {
-	const struct ast *format = ast_find(x, AST_OPTION), *statement = x->first;
-	struct plan *d = m->d;
+	const struct ast *statement = x->first;
 
 	while (statement && statement->kind == AST_OPTION)
 		statement = statement->next;
-	if (!statement || !is_on_rows(statement)) {
+	if (statement && is_on_rows(statement))
+		explanation_plan(m, x, statement, planner_of(statement)->plan);
+	else
 		emit_uncovered(m);
-		return;
-	}
-	emit_put(m, "EXPLAIN QUERY PLAN ");
-	planner_of(statement)->plan(m, statement);
-	if (!emit_ok(m) || !d->statements_n)
-		return;
-	buf_cut(&d->sql, d->ends[0]);
-	d->statements_n = 1;
-	d->columns = NULL;
-	d->columns_n = 0;
-	d->ids = IDS_NONE;
-	d->counts = d->gives_id = d->finds_rows = d->locks = false;
-	d->lifts = d->skips = 0;
-	d->explains = !format;
 }
 
 /* Notes for the errors that IF [NOT] EXISTS suppresses. */

@@ -37,6 +37,10 @@ enum sql_trait {
 	 * (agent/store/transaction/offload.h) would not shorten the wait of other writes. */
 	TRAIT_BULK = 256,
 	TRAIT_EFFECTS = 512, /* its result has its effects (effects.h); from feature level 5 on */
+	/* For EXPLAIN, from level 5 on. The query's rows are replaced by figures about its
+	 * execution, or about the tables that they name (agent/store/run/measure.h). */
+	TRAIT_MEASURES = 1024,
+	TRAIT_ESTIMATES = 2048,
 };
 
 struct sql_descriptor {

@@ -5,6 +5,8 @@
 
 #include <endian.h>
 #include <string.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #define REQUEST_VERSION 1
 /* Requests with a step and a transaction have a version of their own. An agent that does not know
@@ -15,8 +17,9 @@
 #define ANSWER_WITH_WAIT 2
 #define ANSWER_PART 3
 #define ANSWER_QUEUED 4
-#define ANSWER_DETAILED 5 /* an error */
-#define ANSWER_IDS 6	  /* a prefix of any other version */
+#define ANSWER_DETAILED 5  /* an error */
+#define ANSWER_IDS 6	   /* a prefix of any other version */
+#define EXAMINED_FOLLOWS 3 /* in place of the next result's enum sql_result_kind */
 #define FLAG_FENCE (1u << 28)
 #define FLAG_META (1u << 29)
 #define WIRE_FLAGS                                                                         \
@@ -537,32 +540,66 @@ static bool rows_decode(struct rd *in, struct sql_result *ret)
 	return true;
 }
 
+/* Reads a result and its effects. */
+static bool result_decode(struct rd *r, struct sql_result *ret)
+{
+	ret->kind = rd_u8(r);
+	if (ret->kind == SQL_DONE) {
+		ret->changes = rd_svarint(r);
+		ret->last_rowid = rd_svarint(r);
+	} else if (ret->kind != SQL_ROWS || !rows_decode(r, ret)) {
+		return false;
+	}
+	ret->has_effects = sql_effects_get(r, &ret->effects);
+	return rd_ok(r);
+}
+
+void sql_result_examined(struct buf *b, uint64_t rows)
+{
+	wire_u8(b, EXAMINED_FOLLOWS);
+	wire_varint(b, rows);
+}
+
+static uint64_t examined_decode(struct rd *r)
+{
+	if (!rd_left(r) || *r->p != EXAMINED_FOLLOWS)
+		return 0;
+	rd_u8(r);
+	return rd_varint(r);
+}
+
 int sql_result_next(struct sql_result_cursor *c, struct sql_result *ret_result)
 {
 	struct sql_result res = {0};
 
 	if (c->left == 0)
 		return rd_end(&c->rd) ? 0 : -1;
-	uint8_t kind = rd_u8(&c->rd);
-	switch (kind) {
-	case SQL_DONE:
-		res.changes = rd_svarint(&c->rd);
-		res.last_rowid = rd_svarint(&c->rd);
-		break;
-	case SQL_ROWS:
-		if (!rows_decode(&c->rd, &res))
-			return -1;
-		break;
-	default:
+	if (!result_decode(&c->rd, &res))
 		return -1;
-	}
-	res.has_effects = sql_effects_get(&c->rd, &res.effects);
+	res.examined = examined_decode(&c->rd);
 	if (!rd_ok(&c->rd))
 		return -1;
-	res.kind = (enum sql_result_kind)kind;
 	c->left--;
 	*ret_result = res;
 	return 1;
+}
+
+/* Nodes of earlier releases compare it with the XXH3 of all bytes. */
+uint64_t sql_results_hash(struct slice results)
+{
+	struct rd r = rd_of(results);
+	struct sql_result unused;
+	XXH3_state_t state;
+
+	XXH3_64bits_reset(&state);
+	while (rd_ok(&r) && rd_left(&r)) {
+		const uint8_t *from = r.p;
+		if (!result_decode(&r, &unused))
+			return XXH3_64bits(results.p, results.n);
+		XXH3_64bits_update(&state, from, (size_t)(r.p - from));
+		examined_decode(&r);
+	}
+	return XXH3_64bits_digest(&state);
 }
 
 bool sql_first_result(const struct sql_answer *a, struct sql_result *ret_result)

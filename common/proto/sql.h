@@ -290,7 +290,12 @@ struct sql_result {
 	struct rd values;   /* ROWS: value_get() columns_n * rows_n times */
 	bool has_effects;   /* only after TRAIT_EFFECTS, and not if all of them are zero */
 	struct sql_effects effects;
+	uint64_t examined; /* rows (agent/store/run/measure.h); only after TRAIT_EFFECTS */
 };
+/* Appends `examined` to the last result, after any effects. */
+void sql_result_examined(struct buf *b, uint64_t rows);
+/* Equal for equal results, however many rows were examined for them. */
+uint64_t sql_results_hash(struct slice results);
 void sql_result_done(struct buf *b, int64_t changes, int64_t last_rowid);
 /* ROWS: begin writes names and declared types and reserves space for the count; then add the values
  * row by row; end fills in the count. */

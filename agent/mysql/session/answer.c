@@ -19,16 +19,20 @@
 #include <string.h>
 #include <strings.h>
 
-/* Replaces SQLite's query plan with the rows of MySQL's EXPLAIN. false: no memory. */
-static bool explain(struct buf *answer, struct sql_result *r, bool compat)
+/* Replaces the response by the result of MySQL's EXPLAIN. false: the statement has failed. */
+static bool explain(struct mysql_session *s, const struct sql_answer *a,
+		    struct sql_result *ret_rows)
 {
-	struct buf rows;
+	struct buf rows, *answer = &s->run.answer.bytes;
 
 	buf_init(&rows, 4 * (uint64_t)SQL_ANSWER_BYTES_MAX);
-	explain_rows(r, compat, &rows);
+	explain_result(s->run.d.explanation, a, s->variables.defaults.compat, &rows, ret_rows);
 	buf_done(answer);
 	*answer = rows;
-	return buf_ok(answer);
+	if (buf_ok(answer))
+		return true;
+	query_fail(s, ERR_NOMEM, "out of memory while converting the result");
+	return false;
 }
 
 int64_t answer_found_rows(const struct mysql_session *s, uint64_t rows_n)
@@ -62,10 +66,6 @@ static void put_rows(struct mysql_session *s, struct sql_result *r)
 			 "use LIMIT",
 			 (unsigned long long)r->rows_n);
 		query_fail(s, ERR_LIMIT, text);
-		return;
-	}
-	if (run->d.explains && !explain(&run->answer.bytes, r, s->variables.defaults.compat)) {
-		query_fail(s, ERR_NOMEM, "out of memory while converting the result");
 		return;
 	}
 	if (run->purpose == FOR_PREPARED) {
@@ -209,6 +209,8 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		query_fail(s, ERR_PROTOCOL, "malformed response from the node");
 		return;
 	}
+	if (s->run.d.explanation && !explain(s, a, &rows))
+		return;
 	/* RETURNING sets LAST_INSERT_ID(), although it has no OK packet. */
 	if (rows.kind == SQL_ROWS && s->run.d.kind == PLAN_WRITE)
 		counts_id(s, &sum);

@@ -66,6 +66,10 @@ void counts_add(struct mysql_session *s, unsigned at, const struct sql_result *r
 {
 	const struct plan *d = &s->run.d;
 
+	if (at <= d->descriptors_n && d->descriptors[at - 1].traits & TRAIT_EFFECTS) {
+		s->run.timing.counts_examined = true;
+		s->run.timing.examined += r->examined;
+	}
 	if (at == d->warned) {
 		take_queried(s, r->values, sum);
 		return;

@@ -1,161 +1,218 @@
 #include "agent/mysql/session/explain.h"
 
-#include "common/mysql/temporary.h"
+#include "agent/mysql/session/explain_state.h"
 
 #include <stdio.h>
-#include <string.h>
 
-struct explain_step {
-	struct slice table, key;
-	const char *type; /* NULL: it reads no table */
-};
-
-/* The text up to `end`, or all of it. */
-static struct slice take_until(struct slice *text, const char *end)
+const char *explain_type_name(enum explain_type type)
 {
-	const uint8_t *at = memmem(text->p, text->n, end, strlen(end));
-	struct slice part = slice_of(text->p, at ? (size_t)(at - text->p) : text->n);
-
-	*text = slice_of(text->p + part.n, text->n - part.n);
-	return part;
-}
-
-static struct explain_step step_of(struct slice detail)
-{
-	struct explain_step s = {.table = {0}};
-	bool searches = slice_take(&detail, "SEARCH ");
-
-	if ((!searches && !slice_take(&detail, "SCAN ")) || slice_take(&detail, "CONSTANT ROW"))
-		return s;
-	if (slice_take(&detail,
-		       " walk VIRTUAL TABLE")) /* through a key: agent/planner/query/range.h */
-		return (struct explain_step){.type = "range"};
-	s.table = take_until(&detail, " USING ");
-	s.type = searches ? "ref" : "ALL";
-	if (!slice_take(&detail, " USING "))
-		return s;
-	if (slice_take(&detail, "INTEGER PRIMARY KEY")) {
-		s.key = slice_str("PRIMARY");
-		s.type = slice_has(detail, "=?") ? "eq_ref" : "range";
-		return s;
-	}
-	slice_take(&detail, "AUTOMATIC ");
-	slice_take(&detail, "PARTIAL ");
-	slice_take(&detail, "COVERING ");
-	if (slice_take(&detail, "INDEX ")) {
-		s.key = take_until(&detail, " (");
-		/* Indexes are stored as table.index. */
-		const uint8_t *dot = s.key.n ? memrchr(s.key.p, '.', s.key.n) : NULL;
-		if (dot)
-			s.key = slice_of(dot + 1, s.key.n - (size_t)(dot + 1 - s.key.p));
-	}
-	if (!searches)
-		s.type = "index";
-	else if (slice_has(detail, ">?") || slice_has(detail, "<?"))
-		s.type = "range";
-	return s;
-}
-
-static void put_text(struct buf *to, struct slice text)
-{
-	struct value v = text.n ? value_text(text) : value_null();
-
-	value_put(to, &v);
-}
-
-static void put_step(struct buf *to, struct slice detail, bool compat)
-{
-	struct explain_step s = step_of(detail);
-	struct value id = value_int(1);
-	char extra[1024];
-
-	slice_copy(detail, extra, sizeof extra);
-	temporary_show(extra);
-
-	value_put(to, &id);
-	put_text(to, slice_str("SIMPLE"));
-	put_text(to, temporary_shown(s.table));
-	if (compat)
-		put_text(to, slice_str("")); /* partitions */
-	put_text(to, slice_str(s.type ? s.type : ""));
-	put_text(to, s.key); /* possible_keys */
-	put_text(to, s.key);
-	for (int i = 0; i < 3 + compat; i++) /* key_len, ref, rows, filtered */
-		put_text(to, slice_str(""));
-	put_text(to, slice_str(extra));
-}
-
-struct explain_row {
-	int64_t id, parent;
-	struct slice detail;
-};
-
-static struct explain_row take_row(struct rd *values)
-{
-	struct explain_row r = {.id = value_get(values).i, .parent = value_get(values).i};
-
-	value_get(values);
-	r.detail = value_get(values).s;
-	return r;
-}
-
-/* How many of the next rows belong to a subquery that looks up other spellings of a text
- * (agent/planner/query/spelling.h). The client has written none. */
-static uint64_t lookup_rows(struct rd values, uint64_t rows_n)
-{
-	struct explain_row first = take_row(&values), row = first;
-	bool found = false;
-	uint64_t n = 1;
-
-	if (!slice_has(first.detail, " SUBQUERY "))
-		return 0;
-	for (; n < rows_n; n++) {
-		row = take_row(&values);
-		if (row.parent < first.id)
-			break;
-		found |= row.parent == first.id &&
-			 slice_has(row.detail, "SCAN json_each VIRTUAL TABLE");
-	}
-	return found ? n : 0;
-}
-
-void explain_rows(struct sql_result *r, bool compat, struct buf *to)
-{
-	static const struct {
-		const char *name, *type;
-		bool only_compat;
-	} columns[] = {
-		{"id", "INTEGER", false},   {"select_type", "TEXT", false},
-		{"table", "TEXT", false},   {"partitions", "TEXT", true},
-		{"type", "TEXT", false},    {"possible_keys", "TEXT", false},
-		{"key", "TEXT", false},	    {"key_len", "TEXT", false},
-		{"ref", "TEXT", false},	    {"rows", "INTEGER", false},
-		{"filtered", "REAL", true}, {"Extra", "TEXT", false},
+	static const char *const names[] = {
+		[EXPLAIN_CONST] = "const",
+		[EXPLAIN_EQ_REF] = "eq_ref",
+		[EXPLAIN_REF] = "ref",
+		[EXPLAIN_FULLTEXT] = "fulltext",
+		[EXPLAIN_INDEX_MERGE] = "index_merge",
+		[EXPLAIN_UNIQUE_SUBQUERY] = "unique_subquery",
+		[EXPLAIN_INDEX_SUBQUERY] = "index_subquery",
+		[EXPLAIN_RANGE] = "range",
+		[EXPLAIN_INDEX] = "index",
+		[EXPLAIN_ALL] = "ALL",
 	};
-	struct rd values = r->values;
 
-	r->columns_n = 0;
-	for (size_t i = 0; i < sizeof columns / sizeof columns[0]; i++) {
-		if (columns[i].only_compat && !compat)
-			continue;
-		wire_str(to, columns[i].name);
-		wire_str(to, columns[i].type);
-		r->columns_n++;
+	return names[type];
+}
+
+void explain_put_names(struct buf *to, struct explain_names names, const char *separator)
+{
+	for (uint32_t i = 0; i < names.n; i++) {
+		buf_put_text(to, i ? separator : "");
+		buf_append(to, names.of[i].p, names.of[i].n);
+	}
+}
+
+struct explain_table {
+	const struct explain_plan *p;
+	struct buf *to;
+	struct buf cell;
+	uint64_t rows_n;
+};
+
+static void put_value(struct explain_table *t, struct value v)
+{
+	value_put(t->to, &v);
+}
+
+/* Writes and clears `cell`, which is NULL if it is empty. */
+static void end_cell(struct explain_table *t)
+{
+	t->to->failed |= !buf_ok(&t->cell);
+	put_value(t, t->cell.len ? value_text(buf_slice(&t->cell)) : value_null());
+	buf_clear(&t->cell);
+}
+
+static void put_list(struct explain_table *t, struct explain_names names)
+{
+	explain_put_names(&t->cell, names, ",");
+	end_cell(t);
+}
+
+static void put_select_type(struct explain_table *t, const struct explain_block *b)
+{
+	const struct explanation *x = t->p->x;
+
+	while (b->role == EXPLAIN_FIRST_BRANCH)
+		b = b->parent;
+	buf_put_text(&t->cell, b->dependent ? "DEPENDENT " : "");
+	buf_put_text(&t->cell, b->role == EXPLAIN_SUBQUERY  ? "SUBQUERY"
+			       : b->role == EXPLAIN_DERIVED ? "DERIVED"
+			       : b->role == EXPLAIN_BRANCH  ? b->operation
+			       : x->verb && !x->target.n    ? x->verb
+			       : b->first		    ? "PRIMARY"
+							    : "SIMPLE");
+	end_cell(t);
+}
+
+static void add_extra(struct explain_table *t, bool applies, const char *text)
+{
+	if (applies)
+		buf_printf(&t->cell, "%s%s", t->cell.len ? "; " : "", text);
+}
+
+/* As in MySQL, what concerns a whole block is in its first row. */
+static void put_extra(struct explain_table *t, const struct explain_block *b,
+		      const struct explain_access *a)
+{
+	const struct explain_search *s = a->search;
+	bool first = !s || a == b->accesses;
+	bool temporary = b->groups || b->distinct || b->combines, sorts = b->sorts;
+
+	for (const struct explain_block *whole = b; whole->role == EXPLAIN_FIRST_BRANCH;) {
+		whole = whole->parent;
+		temporary |= whole->groups || whole->distinct || whole->combines;
+		sorts |= whole->sorts;
+	}
+	add_extra(t, !s, "No tables used");
+	add_extra(t, first && b->recursive, "Recursive");
+	if (a->type == EXPLAIN_INDEX_MERGE) {
+		add_extra(t, true, "Using union(");
+		explain_put_names(&t->cell, a->keys, ",");
+		buf_put_text(&t->cell, ")");
+	}
+	add_extra(t, s && !s->scans && s->by == EXPLAIN_BY_NOTHING, "Searching for MIN or MAX");
+	add_extra(t, a->filters, "Using where");
+	add_extra(t, s && s->covering && !s->next, "Using index");
+	add_extra(t, s && s->exists, "FirstMatch");
+	add_extra(t, s && s->by == EXPLAIN_BY_AUTOMATIC && a->type == EXPLAIN_ALL,
+		  "Using join buffer (automatic index)");
+	add_extra(t, first && temporary, "Using temporary");
+	add_extra(t, first && sorts, "Using filesort");
+	end_cell(t);
+}
+
+static void put_row(struct explain_table *t, const struct explain_block *b,
+		    const struct explain_access *a)
+{
+	put_value(t, value_int(b->id));
+	put_select_type(t, b);
+	put_value(t, a->table.n ? value_text(a->table) : value_null());
+	put_value(t, value_null()); /* partitions */
+	buf_put_text(&t->cell, explain_type_name(a->type) ?: "");
+	end_cell(t);
+	put_list(t, a->possible_keys);
+	put_list(t, a->keys);
+	put_list(t, a->key_lengths);
+	put_list(t, a->refs);
+	put_value(t, a->rows == EXPLAIN_UNKNOWN ? value_null() : value_int(a->rows));
+	put_value(t, value_null()); /* filtered: SQLite does not reveal its estimate */
+	put_extra(t, b, a);
+	t->rows_n++;
+}
+
+static void put_block(struct explain_table *t, const struct explain_block *b)
+{
+	bool is_insert = !b->parent && t->p->x->target.n;
+
+	if (!b->accesses && !explain_is_compound(b) && !is_insert)
+		put_row(t, b, &(struct explain_access){.rows = EXPLAIN_UNKNOWN});
+	for (const struct explain_access *a = b->accesses; a; a = a->next)
+		put_row(t, b, a);
+	for (b = b->first; b; b = b->next)
+		put_block(t, b);
+}
+
+static const struct {
+	const char *name, *type;
+} columns[] = {
+	{"id", "INTEGER"}, {"select_type", "TEXT"},   {"table", "TEXT"},    {"partitions", "TEXT"},
+	{"type", "TEXT"},  {"possible_keys", "TEXT"}, {"key", "TEXT"},	    {"key_len", "TEXT"},
+	{"ref", "TEXT"},   {"rows", "INTEGER"},	      {"filtered", "REAL"}, {"Extra", "TEXT"},
+};
+#define COLUMNS_N (sizeof columns / sizeof columns[0])
+
+static void put_target(struct explain_table *t)
+{
+	put_value(t, value_int(1));
+	put_value(t, value_text(slice_str(t->p->x->verb)));
+	put_value(t, value_text(t->p->x->target));
+	for (size_t i = 3; i < COLUMNS_N; i++)
+		put_value(t, value_null());
+	t->rows_n++;
+}
+
+static void put_result(const struct explain_plan *p, struct buf *to, struct sql_result *ret_result)
+{
+	struct explain_table t = {.p = p, .to = to};
+	bool tabular = p->x->format == EXPLAIN_TRADITIONAL;
+	uint32_t columns_n = tabular ? COLUMNS_N : 1;
+
+	for (size_t i = 0; i < columns_n; i++) {
+		wire_str(to, tabular ? columns[i].name : "EXPLAIN");
+		wire_str(to, tabular ? columns[i].type : "TEXT");
 	}
 	size_t middle = to->len;
-	uint64_t rows_written = 0;
-	for (uint64_t i = 0; i < r->rows_n && buf_ok(to); i++) {
-		uint64_t skipped = lookup_rows(values, r->rows_n - i);
-		struct explain_row row = take_row(&values);
-		for (uint64_t k = 1; k < skipped; k++)
-			take_row(&values);
-		i += skipped ? skipped - 1 : 0;
-		if (skipped)
-			continue;
-		put_step(to, row.detail, compat);
-		rows_written++;
+	buf_init(&t.cell, to->max);
+	if (tabular) {
+		if (p->x->target.n)
+			put_target(&t);
+		put_block(&t, &p->root);
+	} else {
+		(p->x->format == EXPLAIN_JSON ? explain_put_json : explain_put_tree)(p, &t.cell);
+		end_cell(&t);
+		t.rows_n = 1;
 	}
-	r->rows_n = rows_written;
-	r->names = rd_of(slice_of(to->data, middle));
-	r->values = rd_of(slice_of(to->data + middle, to->len - middle));
+	buf_done(&t.cell);
+	*ret_result = (struct sql_result){.kind = SQL_ROWS,
+					  .columns_n = columns_n,
+					  .rows_n = t.rows_n,
+					  .names = rd_of(slice_of(to->data, middle)),
+					  .values = rd_of(slice_from(buf_slice(to), middle))};
+}
+
+void explain_result(const struct explanation *x, const struct sql_answer *a, bool compat,
+		    struct buf *to, struct sql_result *ret_result)
+{
+	struct explain_plan p = {.x = x};
+	struct sql_result_cursor cursor;
+	struct sql_result steps = {};
+
+	sql_result_cursor_init(&cursor, a);
+	sql_result_next(&cursor, &steps);
+	*ret_result = steps;
+	if (steps.truncated) /* the caller reports it */
+		return;
+	if (x->format == EXPLAIN_RELEASED) {
+		explain_rows(ret_result, compat, to);
+		return;
+	}
+	if (x->estimates_n)
+		sql_result_next(&cursor, &p.estimates);
+	if (x->analyzes)
+		sql_result_next(&cursor, &p.measured);
+	explain_parse(&p, steps);
+	if (!p.failed)
+		explain_complete(&p, &p.root);
+	if (!p.failed)
+		put_result(&p, to, ret_result);
+	to->failed |= p.failed;
+	ast_release(&p.memory);
 }

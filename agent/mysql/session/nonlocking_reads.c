@@ -117,7 +117,7 @@ static uint64_t hash_of(const struct mysql_session *s, const struct sql_answer *
 {
 	if (s->parts.first_id)
 		return s->parts.first_id; /* a random number, which no result matches */
-	return a->status ? ISOLATION_FAILED : isolation_hash(a->results);
+	return a->status ? ISOLATION_FAILED : sql_results_hash(a->results);
 }
 
 void nonlocking_reads_log(struct mysql_session *s, const struct sql_answer *a)

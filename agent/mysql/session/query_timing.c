@@ -18,8 +18,8 @@ void query_timing_begin(struct mysql_session *s)
 	    !s->shared->conf->statement_stats)
 		return;
 	t->begun_us = clock_mono_us();
-	t->lock_wait_us = 0;
-	t->submitted = false;
+	t->lock_wait_us = t->examined = 0;
+	t->submitted = t->counts_examined = false;
 	buf_clear(&t->text);
 }
 
@@ -55,6 +55,8 @@ uint64_t query_timing_slow_us(const struct mysql_session *s)
 void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed)
 {
 	struct query_timing *t = &s->run.timing;
+	/* The store does not count lookups by a unique key, but their rows were examined too. */
+	uint64_t found = s->run.d.verb == W_INSERT ? 0 : rows;
 
 	if (t->begun_us && t->text.len) {
 		const struct execution x = {
@@ -66,6 +68,8 @@ void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed)
 			.took_us = clock_mono_us() - t->begun_us,
 			.lock_wait_us = t->lock_wait_us,
 			.rows = rows,
+			.examined = t->examined > found ? t->examined : found,
+			.counts_examined = t->counts_examined && !failed,
 			.failed = failed};
 		statement_stats_add(s->shared->service->statements, &x);
 	}

@@ -15,8 +15,10 @@ struct mysql_session;
 struct query_timing {
 	uint64_t begun_us; /* 0: nothing is being measured */
 	uint64_t lock_wait_us;
-	bool submitted;	 /* run.body is the statement's own request */
-	struct buf text; /* normalized */
+	uint64_t examined;    /* rows, as the results' effects report them */
+	bool counts_examined; /* some result could report them */
+	bool submitted;	      /* run.body is the statement's own request */
+	struct buf text;      /* normalized */
 };
 
 /* Starts with the statement at run.at, unless one is being measured. */

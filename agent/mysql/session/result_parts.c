@@ -19,7 +19,7 @@ static bool may_stream(const struct mysql_session *s, uint32_t flags)
 
 	return run->purpose == FOR_QUERY && (d->kind == PLAN_READ || d->kind == PLAN_AUTO) &&
 	       run->step < SQL_STEP_COMMIT && !(flags & (SQL_LOCK | SQL_DESCRIBE)) &&
-	       d->statements_n == others + 1 && !d->names_n && !d->explains && !d->deferred_n &&
+	       d->statements_n == others + 1 && !d->names_n && !d->explanation && !d->deferred_n &&
 	       !s->procedure && !s->load && !s->atomic.on;
 }
 

@@ -7,6 +7,7 @@
 #include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/view_change.h"
+#include "agent/planner/explanation.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/optimizer/simplify.h"
@@ -61,6 +62,7 @@ static struct access_scan put_conditions(struct emit *m, const struct ast *x, st
 	struct block *block = block_new(m, x, scope);
 	struct effects effects = block_watch_effects(m);
 
+	explanation_note(m, ast_find(x, AST_FROM), scope);
 	scope->clause = CLAUSE_WHERE;
 	block_set_from(block, block_table(block, scope->tables, NULL), NULL);
 	simplify_condition(m, where);

@@ -3,6 +3,7 @@
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/live.h"
+#include "agent/planner/explanation.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/routine/called.h"
@@ -193,8 +194,7 @@ static struct typed ask(struct emit *m, const struct ast *x, const struct ast *c
 	struct my_type returns;
 
 	m->d->uncacheable = true;
-	if (none &&
-	    (m->c->session->describes || (m->statement && m->statement->kind == AST_EXPLAIN))) {
+	if (none && (m->c->session->describes || explanation_is_all(m))) {
 		none->kind = AST_NULL;
 		become(m, x, none);
 	} else if (none && defers(m, x)) {

@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/dml/view_change.h"
+#include "agent/planner/explanation.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/optimizer/block.h"
 #include "agent/planner/optimizer/simplify.h"
@@ -517,5 +518,6 @@ const struct term *from_resolve(struct emit *m, const struct ast *from, struct s
 	}
 	ret_scope->seen = all.seen;
 	ret_scope->seen_n = all.seen_n;
+	explanation_note(m, from, ret_scope);
 	return block_set_from(ret_scope->block, all.source, TERM(m, " FROM %", list));
 }

@@ -17,6 +17,7 @@
 
 struct counts {
 	uint64_t calls, total_us, max_us, rows, errors, lock_wait_us;
+	uint64_t examined, examined_divisor;
 	uint32_t buckets[BUCKETS];
 };
 
@@ -68,6 +69,8 @@ static void add_counts(struct counts *to, const struct counts *c)
 	to->rows += c->rows;
 	to->errors += c->errors;
 	to->lock_wait_us += c->lock_wait_us;
+	to->examined += c->examined;
+	to->examined_divisor += c->examined_divisor;
 	for (unsigned i = 0; i < BUCKETS; i++)
 		fill_bucket(to, i, c->buckets[i]);
 }
@@ -188,6 +191,10 @@ void statement_stats_add(struct statement_stats *s, const struct execution *x)
 	c->rows += x->rows;
 	c->errors += x->failed;
 	c->lock_wait_us += x->lock_wait_us;
+	if (x->counts_examined) {
+		c->examined += x->examined;
+		c->examined_divisor += x->rows ? x->rows : 1;
+	}
 	fill_bucket(c, bucket_of(x->took_us), 1);
 	pthread_mutex_unlock(&s->lock);
 }
@@ -293,19 +300,25 @@ static uint64_t item(const json_t *list, size_t i)
 	return (uint64_t)json_integer_value(json_array_get(list, i));
 }
 
-static void add_reported(struct counts *to, const json_t *list)
+/* Entries of releases before 0.5.0 lack "examined". */
+static void add_reported(struct counts *to, const json_t *entry)
 {
-	struct counts c = {item(list, 0),
-			   item(list, 1),
-			   item(list, 2),
-			   item(list, 3),
-			   item(list, 4),
-			   item(list, 5),
-			   {0}};
+	const json_t *list = json_object_get(entry, "counts"),
+		     *examined = json_object_get(entry, "examined");
+	struct counts c = {item(list, 0),     item(list, 1),	 item(list, 2),
+			   item(list, 3),     item(list, 4),	 item(list, 5),
+			   item(examined, 0), item(examined, 1), {0}};
 
 	for (size_t i = 6; i < json_array_size(list); i += 2)
 		c.buckets[item(list, i) % BUCKETS] = (uint32_t)item(list, i + 1);
 	add_counts(to, &c);
+}
+
+static json_t *entry_json(uint64_t id, const char *text, const struct counts *c)
+{
+	return json_pack("{s:I,s:o,s:o,s:[II]}", "id", (json_int_t)id, "statement",
+			 json_text(slice_str(text)), "counts", counts_json(c), "examined",
+			 (json_int_t)c->examined, (json_int_t)c->examined_divisor);
 }
 
 json_t *statement_stats_report(struct statement_stats *s)
@@ -315,20 +328,19 @@ json_t *statement_stats_report(struct statement_stats *s)
 	pthread_mutex_lock(&s->lock);
 	for (size_t i = 0; i < SLOTS; i++) {
 		const struct stats_entry *e = s->slots[i];
-		if (e)
-			json_array_append_new(
-				list, json_pack("{s:I,s:s,s:o,s:o,s:o,s:o,s:o}", "id",
-						(json_int_t)e->id, "protocol", e->protocol,
-						"account", json_text(slice_str(e->account)), "user",
-						json_text(account_name(e->account)), "namespace",
-						json_text(slice_str(e->namespace)), "statement",
-						json_text(slice_str(e->text)), "counts",
-						counts_json(&e->counts)));
+		if (!e)
+			continue;
+		json_t *entry = entry_json(e->id, e->text, &e->counts);
+		json_object_update_new(entry,
+				       json_pack("{s:s,s:o,s:o,s:o}", "protocol", e->protocol,
+						 "account", json_text(slice_str(e->account)),
+						 "user", json_text(account_name(e->account)),
+						 "namespace", json_text(slice_str(e->namespace))));
+		json_array_append_new(list, entry);
 	}
 
 	if (s->other.calls)
-		json_array_append_new(list, json_pack("{s:i,s:s,s:o}", "id", 0, "statement",
-						      "(other)", "counts", counts_json(&s->other)));
+		json_array_append_new(list, entry_json(0, "(other)", &s->other));
 	pthread_mutex_unlock(&s->lock);
 	return list;
 }
@@ -339,7 +351,7 @@ static json_t *merged_row(const json_t *parts)
 	struct counts c = {0};
 
 	for (size_t i = 0; i < json_array_size(parts); i++)
-		add_reported(&c, json_object_get(json_array_get(parts, i), "counts"));
+		add_reported(&c, json_array_get(parts, i));
 	json_t *row = json_pack("{s:I,s:f,s:f,s:f,s:f,s:I,s:I,s:f}", "calls", (json_int_t)c.calls,
 				"total_ms", (double)c.total_us / 1e3, "mean_ms",
 				(double)(c.calls ? c.total_us / c.calls : 0) / 1e3, "p99_ms",
@@ -347,6 +359,12 @@ static json_t *merged_row(const json_t *parts)
 				(json_int_t)c.rows, "errors", (json_int_t)c.errors, "lock_wait_ms",
 				(double)c.lock_wait_us / 1e3);
 	json_object_update(row, json_array_get(parts, 0));
+	if (c.examined_divisor)
+		json_object_update_new(
+			row, json_pack("{s:I,s:I}", "rows_examined", (json_int_t)c.examined,
+				       "examined_per_row",
+				       (json_int_t)((c.examined + c.examined_divisor / 2) /
+						    c.examined_divisor)));
 	return row;
 }
 

@@ -2,7 +2,8 @@
  *
  * A statement is counted once, on the node that its client talks to, since only that node has the
  * original text and user. Lock waits at another node come back with the response. A request with
- * several statements counts as one.
+ * several statements counts as one. The rows that were examined are known only for some executions,
+ * so their ratio to the returned rows has a divisor of its own, in which each counts at least 1.
  *
  * Bounds: STATEMENT_STATS_MAX entries of at most 6 KiB. When they are used up, the tenth with the
  * least total time is added to the entry "(other)", so that sums stay right. Nothing is stored on
@@ -30,7 +31,9 @@ struct execution {
 	struct slice text;    /* normalized */
 	struct slice request; /* an encoded sql_request that executed it, or empty */
 	uint64_t took_us, lock_wait_us;
-	uint64_t rows; /* returned or changed */
+	uint64_t rows;	   /* returned or changed */
+	uint64_t examined; /* rows, if `counts_examined` */
+	bool counts_examined;
 	bool failed;
 };
 

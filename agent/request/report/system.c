@@ -394,7 +394,7 @@ static const struct {
 	{"statements",
 	 "id INTEGER,user TEXT,namespace TEXT,protocol TEXT,statement TEXT,calls INTEGER,total_ms "
 	 "REAL,mean_ms REAL,p99_ms REAL,max_ms REAL,rows INTEGER,errors INTEGER,lock_wait_ms "
-	 "REAL,node TEXT,error TEXT",
+	 "REAL,node TEXT,error TEXT,rows_examined INTEGER,examined_per_row INTEGER",
 	 list_statements},
 	{"conflict_policies", "namespace TEXT,table_name TEXT,column_name TEXT,policy TEXT",
 	 list_policies},

@@ -10,9 +10,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #define READS_BYTES_MAX (1u << 20) /* with more logged reads, any concurrent commit conflicts */
 #define NAME_BYTES_MAX 256
 
@@ -128,7 +125,7 @@ static bool try_to_read(struct branch *b, struct store_request *r)
 
 static uint64_t hash_of(const struct store_request *r)
 {
-	return r->status ? 0 : XXH3_64bits(r->results.data, r->results.len);
+	return r->status ? 0 : sql_results_hash(buf_slice(&r->results));
 }
 
 static void log_read(struct branch_transaction *t, const struct store_request *r)

@@ -11,6 +11,7 @@
 #include "agent/store/run/duplicate.h"
 #include "agent/store/run/false_ties.h"
 #include "agent/store/run/foreign.h"
+#include "agent/store/run/measure.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/run/parts.h"
 #include "agent/store/run/portable.h"
@@ -182,6 +183,10 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 		run->r->results_n++;
 		return 0;
 	}
+	if (run->descriptor.traits & TRAIT_MEASURES)
+		return measure_query(run, st, e);
+	if (run->descriptor.traits & TRAIT_ESTIMATES)
+		return measure_tables(run, st, e);
 	int rc = sqlite3_step(st->stmt);
 	if (rc == SQLITE_ROW || rc == SQLITE_DONE)
 		put_columns(run, st, &w);
@@ -227,12 +232,19 @@ static int step_rows(struct run *run, struct statement *st, struct err *e)
 	return 0;
 }
 
+static int step_once(struct run *run, struct statement *st, struct err *e)
+{
+	int rc = sqlite3_step(st->stmt);
+
+	return rc == SQLITE_DONE || rc == SQLITE_ROW ? 0 : connection_error(run->c, e);
+}
+
 static int step_plain(struct run *run, struct statement *st, struct err *e)
 {
-	if (st->columns_n)
-		return step_rows(run, st, e);
-	int rc = sqlite3_step(st->stmt);
-	return rc == SQLITE_DONE || rc == SQLITE_ROW ? 0 : connection_error(run->c, e);
+	int code = st->columns_n ? step_rows(run, st, e) : step_once(run, st, e);
+
+	run->examined += measure_examined(st);
+	return code;
 }
 
 void run_put_done(struct run *run, int64_t changes, int64_t last_rowid)
@@ -641,6 +653,7 @@ static int run_with_effects(struct run *run, const struct sql_statement *q, stru
 	struct warned_mark earlier = warned_mark();
 
 	*x = (struct sql_effects){0};
+	run->examined = 0;
 	int code = run_hooks.dispatch(run, q, e);
 	if (code || run->writes || brief(run) || !(q->descriptor.traits & TRAIT_EFFECTS))
 		return code;
@@ -650,6 +663,8 @@ static int run_with_effects(struct run *run, const struct sql_statement *q, stru
 	/* Without effects, the receiver would decode last_rowid with legacy_done_unpack(). */
 	if (!sql_effects_are_empty(x) || run->inserted)
 		sql_effects_put(&run->r->results, x);
+	if (run->examined)
+		sql_result_examined(&run->r->results, run->examined);
 	return 0;
 }
 

@@ -65,6 +65,7 @@ struct run {
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
 	struct sql_effects effects;  /* the current statement's counts and rowids */
+	int64_t examined;	     /* by the current statement (measure.h) */
 	int refusal;		     /* SQLite's extended code, if that statement has failed */
 	char inserts[128];	     /* in a branch: the table of the last statement that inserts */
 	struct slice last_text;	     /* the statement just run, if it is cached */

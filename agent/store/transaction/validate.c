@@ -269,7 +269,7 @@ static bool has_same_result(struct validation *v, const struct sql_request *q, u
 
 	buf_init(&r.results, SQL_ANSWER_BYTES_MAX);
 	view_run_here(v->t->ns, &r, VALIDATE_MS_MAX, &writes);
-	bool same = !r.status && (isolation_hash(buf_slice(&r.results)) == hash ||
+	bool same = !r.status && (sql_results_hash(buf_slice(&r.results)) == hash ||
 				  (v->may_be_empty && was_empty(&r, hash)));
 	buf_done(&r.results);
 	return same;

@@ -17,6 +17,7 @@ const struct field observe_statement_fields[] = {
 	{"calls", "CALLS", FIELD_COUNT, 0},
 	{"p99_ms", "P99", FIELD_MS, 0},
 	{"rows", "ROWS", FIELD_COUNT, 0},
+	{"examined_per_row", "EXAM/ROW", FIELD_COUNT, 1},
 	{"errors", "ERR", FIELD_COUNT, 0},
 	{"lock_wait_ms", "LOCK", FIELD_MS, 0},
 	{"user", "USER", FIELD_TEXT, 0},

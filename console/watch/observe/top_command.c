@@ -125,7 +125,9 @@ const struct command command_top = {
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
 	.help = "rank statements by their total time",
 	.details = "Shows the statements of all nodes and protocols, without literals, since the "
-		   "nodes started or 'top reset' was run. ERR counts errors, and LOCK is the time "
+		   "nodes started or 'top reset' was run. EXAM/ROW is the number of rows examined "
+		   "for each row that a MySQL client's statement returned or changed; a high one "
+		   "suggests a missing index. ERR counts errors, and LOCK is the time "
 		   "spent waiting for locks. The same data is in system.statements. Exit code 3: "
 		   "some nodes are missing.",
 	.flags = flags,

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 
 #include <cmocka.h>
+#include <xxhash.h>
 
 #define BYTES(text) slice_of(text, sizeof text - 1)
 
@@ -75,6 +76,22 @@ static void effects_belong_to_the_result_before_them(void **)
 	assert_int_equal(sql_result_next(&cursor, &r), 1);
 	assert_true(r.changes == 2 && !r.has_effects && sql_effects_are_empty(&r.effects));
 	assert_int_equal(sql_result_next(&cursor, &r), 0);
+}
+
+static void rows_examined_follow_a_result_but_do_not_change_its_hash(void **)
+{
+	const struct slice plain = BYTES(WITH_EFFECTS "\0\4\0"),
+			   counted = BYTES(WITH_EFFECTS "\3\11"
+							"\0\4\0"
+							"\3\200\1");
+	struct sql_result r;
+
+	sql_result_examined(&out, 128);
+	assert_written(BYTES("\3\200\1"));
+	assert_true(sql_first_result(&(struct sql_answer){.results_n = 2, .results = counted}, &r));
+	assert_true(r.has_effects && r.examined == 9);
+	assert_int_equal(sql_results_hash(plain), XXH3_64bits(plain.p, plain.n));
+	assert_int_equal(sql_results_hash(counted), XXH3_64bits(plain.p, plain.n));
 }
 
 static void truncated_effects_are_malformed(void **)
@@ -180,6 +197,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(effects_have_the_documented_bytes),
 		TEST(effects_belong_to_the_result_before_them),
+		TEST(rows_examined_follow_a_result_but_do_not_change_its_hash),
 		TEST(truncated_effects_are_malformed),
 		TEST(a_sum_keeps_the_first_and_the_last_ids),
 		TEST(last_rowid_has_its_released_meanings),
