@@ -19,7 +19,8 @@ static bool follows_mysql(struct emit *m, const struct ast *x, const struct ast 
 
 	if (format && slice_is(format->first->text, "SQLITE") && !analyzes)
 		return false;
-	if (s->effects && emit_follows_quirk(m, "EXPLAIN has MySQL's values and formats"))
+	if (s->effects &&
+	    emit_follows_quirk(m, format ? "FORMAT selects one of MySQL's formats" : NULL))
 		return true;
 	if (analyzes)
 		emit_warning(

@@ -277,8 +277,7 @@ static void describe_type(struct explain_plan *p, struct explain_access *a,
 		describe_lookup(p, a, t, unique);
 	else if (a->keys.n)
 		a->type = EXPLAIN_INDEX;
-	else if (s->scans) /* a search without a key is for MIN or MAX, and may read one row or all
-			    */
+	else if (s->scans || a->derived) /* otherwise MIN or MAX may read one row or all */
 		a->type = EXPLAIN_ALL;
 
 	if (a->type == EXPLAIN_CONST || a->type == EXPLAIN_EQ_REF ||
