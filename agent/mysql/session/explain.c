@@ -82,7 +82,7 @@ static void add_extra(struct explain_table *t, bool applies, const char *text)
 static void put_extra(struct explain_table *t, const struct explain_block *b,
 		      const struct explain_access *a)
 {
-	const struct explain_search *s = a->search;
+	const struct explain_read *s = a->search;
 	bool first = !s || a == b->accesses;
 	bool temporary = b->groups || b->distinct || b->combines, sorts = b->sorts;
 

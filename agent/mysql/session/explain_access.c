@@ -76,7 +76,7 @@ static bool is_unnamed_of(struct slice index, struct slice table)
 
 /* NULL: it uses none of the table's keys. */
 static const struct explained_key *key_of(const struct explained_table *t,
-					  const struct explain_search *s)
+					  const struct explain_read *s)
 {
 	struct slice name = without_table(s->index, t->stored);
 
@@ -98,7 +98,7 @@ static const struct explained_key *key_of(const struct explained_table *t,
 
 /* The name of an index that is no key of a known table. Empty: it uses no index. */
 static struct slice index_name(struct explain_plan *p, const struct explained_table *t,
-			       const struct explain_search *s)
+			       const struct explain_read *s)
 {
 	struct slice name = without_table(s->index, t->stored.n ? t->stored : s->alias);
 
@@ -216,7 +216,7 @@ static bool has_filter(const struct explain_access *a, const struct explained_ta
 /* --- rows --- */
 
 static void describe_key(struct explain_plan *p, struct explain_access *a,
-			 const struct explained_table *t, const struct explain_search *s)
+			 const struct explained_table *t, const struct explain_read *s)
 {
 	const struct explained_key *key = key_of(t, s);
 	struct slice name = key ? key->name : index_name(p, t, s);
@@ -260,7 +260,7 @@ static const struct explained_key *fulltext_key(const struct explain_access *a,
 static void describe_type(struct explain_plan *p, struct explain_access *a,
 			  const struct explained_table *t)
 {
-	const struct explain_search *s = a->search;
+	const struct explain_read *s = a->search;
 	const struct explained_key *key = key_of(t, s);
 	bool unique =
 		s->by == EXPLAIN_BY_ROWID || (key && key->unique && s->equal_n >= key->parts_n);
@@ -301,7 +301,7 @@ static struct explain_access describe(struct explain_plan *p, struct explain_acc
 		a.type = EXPLAIN_FULLTEXT;
 		append(p, &a.keys, fulltext->name);
 	} else {
-		for (const struct explain_search *s = a.search; s; s = s->next)
+		for (const struct explain_read *s = a.search; s; s = s->next)
 			describe_key(p, &a, t, s);
 		describe_type(p, &a, t);
 	}
@@ -337,7 +337,7 @@ static void keep_common(struct explain_access *a, const struct explain_access *b
 
 /* How well the table fits; 0: not at all. The planner's own subqueries, and those of IN, may not
  * have the client's alias. */
-static int fit_of(const struct explained_table *t, const struct explain_search *s)
+static int fit_of(const struct explained_table *t, const struct explain_read *s)
 {
 	const struct explained_key *key = key_of(t, s);
 	bool owns_index = t->stored.n && (without_table(s->index, t->stored).n < s->index.n ||

@@ -37,7 +37,7 @@ static json_t *inner_json(const struct explain_plan *p, const struct explain_blo
 
 static json_t *access_json(const struct explain_plan *p, const struct explain_access *a)
 {
-	const struct explain_search *s = a->search;
+	const struct explain_read *s = a->search;
 	json_t *o = json_pack("{s:o,s:s*}", "table_name", json_text(a->table), "access_type",
 			      explain_type_name(a->type));
 

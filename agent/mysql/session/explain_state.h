@@ -9,8 +9,8 @@
 #define EXPLAIN_PARTS_MAX 16 /* of a key, as in MySQL; further ones are not shown */
 
 /* How SQLite reads a table. */
-struct explain_search {
-	struct explain_search *next; /* of the same OR */
+struct explain_read {
+	struct explain_read *next; /* of the same OR */
 	struct slice alias;
 	enum {
 		EXPLAIN_BY_NOTHING,
@@ -50,7 +50,7 @@ struct explain_names {
 /* A row of MySQL's EXPLAIN. */
 struct explain_access {
 	struct explain_access *next; /* the inner loop */
-	struct explain_search *search;
+	struct explain_read *search;
 	struct explain_block *derived; /* the query that it reads, or NULL */
 	struct slice table;
 	enum explain_type type;

@@ -33,7 +33,7 @@ static bool take_suffix(struct slice *text, const char *suffix)
 }
 
 /* "a=? AND b>? AND b<?", "(a,b)>(?,?)", or for a skip-scan "ANY(a) AND b=?". */
-static void parse_constraints(struct slice text, struct explain_search *s)
+static void parse_constraints(struct slice text, struct explain_read *s)
 {
 	while (text.n && !s->range_n) {
 		struct slice term = take_before(&text, " AND ");
@@ -49,7 +49,7 @@ static void parse_constraints(struct slice text, struct explain_search *s)
 }
 
 /* What follows SCAN or SEARCH. */
-static void parse_search(struct slice text, struct explain_search *s)
+static void parse_search(struct slice text, struct explain_read *s)
 {
 	s->left = take_suffix(&text, " LEFT-JOIN");
 	bool is_virtual = slice_has(text, " VIRTUAL TABLE INDEX ");
@@ -114,10 +114,10 @@ static struct explain_access *add_access(struct explain_plan *p, struct explain_
 }
 
 static void add_search(struct explain_plan *p, const struct open_step *step,
-		       const struct explain_search *s)
+		       const struct explain_read *s)
 {
 	struct explain_access *a = step->alternatives ?: add_access(p, step->block);
-	struct explain_search *copy = explain_allocate(p, sizeof *copy), **at;
+	struct explain_read *copy = explain_allocate(p, sizeof *copy), **at;
 
 	if (!a || !copy)
 		return;
@@ -137,7 +137,7 @@ static bool reads_no_table(struct slice text)
 
 static bool parse_access(struct explain_plan *p, struct open_step *step, struct slice text)
 {
-	struct explain_search s = {.scans = slice_take(&text, "SCAN ")};
+	struct explain_read s = {.scans = slice_take(&text, "SCAN ")};
 
 	if (s.scans || slice_take(&text, "SEARCH ")) {
 		parse_search(text, &s);
@@ -146,7 +146,7 @@ static bool parse_access(struct explain_plan *p, struct open_step *step, struct 
 	} else if (slice_begins(text, "MULTI-INDEX OR")) {
 		step->alternatives = add_access(p, step->block);
 	} else if (take_suffix(&text, " FOR IN-OPERATOR")) {
-		s = (struct explain_search){.equal_n = 1, .answers_in = true};
+		s = (struct explain_read){.equal_n = 1, .answers_in = true};
 		if (slice_take(&text, "USING INDEX ")) {
 			s.by = EXPLAIN_BY_INDEX;
 			s.index = text;

@@ -123,6 +123,13 @@ for level in "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE":
           [(30, 900), (31, 901)])
     run("ROLLBACK")
 
+run("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
+run("BEGIN")
+run(SCAN)
+cluster.mysql("main")("INSERT INTO sale VALUES (1000, 1, 1, 99)")
+check("a read that would now examine more rows for the same result is no conflict",
+      [attempt(run, sql) for sql in ("DELETE FROM sale WHERE id = 1000", "COMMIT")], [[], []])
+
 run("PREPARE p FROM 'EXPLAIN ANALYZE SELECT * FROM sale WHERE tries < ?'")
 for tries in 1, 2:
     run(f"SET @t = {tries}")
