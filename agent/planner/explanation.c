@@ -136,6 +136,9 @@ static void plan_as_mysql(struct emit *m, struct explanation *x, explanation_pla
 	m->statement = whole;
 	if (!emit_ok(m) || !d->statements_n)
 		return;
+	for (struct explained_table *t = x->tables; t; t = t->next)
+		if (t->scope->renamed.n)
+			t->alias = t->scope->renamed;
 	d->offset_rows = d->offset_param = d->names_n = 0;
 	buf_clear(&d->names);
 	struct sql_descriptor descriptor = d->descriptors[0];

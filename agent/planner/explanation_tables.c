@@ -8,7 +8,6 @@
 #include "agent/planner/query/select.h"
 #include "common/mysql/temporary.h"
 
-#include <ctype.h>
 #include <string.h>
 
 /* --- tables and keys --- */
@@ -95,13 +94,6 @@ static void note_keys(struct emit *m, const struct catalog_table *stored,
 
 struct slice explanation_name(struct emit *m, struct slice name)
 {
-	size_t n = name.n;
-
-	while (n && isdigit(name.p[n - 1]))
-		n--;
-	/* A table that a rewrite has copied is called NAME#r12. */
-	if (n < name.n && n > 2 && slice_ends(slice_of(name.p, n), "#r"))
-		return explanation_name(m, slice_of(name.p, n - 2));
 	return emit_keep(m, temporary_shown(name));
 }
 

@@ -34,6 +34,7 @@ struct scope_table {
 	/* If it is in a block of the optimizer (optimizer/block.h): */
 	uint64_t bit;
 	struct term *alias;
+	struct slice renamed; /* its alias in SQLite, if a rule has changed that */
 };
 
 /* A name that a SELECT gives to one of its items: for GROUP BY, HAVING and ORDER BY. */

@@ -347,8 +347,10 @@ const struct term *block_print(struct emit *m, const struct source *s)
 
 void block_rename(struct emit *m, const struct scope_table *t)
 {
-	term_fill(t->alias,
-		  term_name(m, term_print(m, TERM(m, "%#r%", t->name, __builtin_ctzll(t->bit)))));
+	struct slice name = term_print(m, TERM(m, "%#r%", t->name, __builtin_ctzll(t->bit)));
+
+	((struct scope_table *)t)->renamed = name;
+	term_fill(t->alias, term_name(m, name));
 }
 
 void block_append(struct emit *m, struct conjunct **list, const struct term *condition)
