@@ -1,5 +1,7 @@
 #include "agent/store/hints/estimate.h"
 
+#include "agent/store/sqlite/own_sql.h"
+
 #include <string.h>
 
 #define XXH_INLINE_ALL
@@ -12,6 +14,7 @@ static thread_local struct {
 	int64_t rows;
 } slots[SLOTS];
 
+/* -1: it could not be read this time. */
 static int64_t look_up(struct connection *c, const char *table, const char *column)
 {
 	char *sql = column ? sqlite3_mprintf(
@@ -23,29 +26,28 @@ static int64_t look_up(struct connection *c, const char *table, const char *colu
 					     table);
 	int64_t rows = 0;
 
-	if (sql && connection_int(c, sql, 0, &rows, NULL))
-		rows = 0;
+	int code = sql ? connection_int(c, sql, 0, &rows, NULL) : ERR_NOMEM;
 	sqlite3_free(sql);
-	return rows;
-}
-
-static void take_number(void *ctx, sqlite3_stmt *stmt)
-{
-	*(uint64_t *)ctx = (uint64_t)sqlite3_column_int64(stmt, 0);
+	return code && code != ERR_SQL ? -1 : rows; /* ERR_SQL: there is no sqlite_stat1 */
 }
 
 int64_t estimate_rows(const struct marked *m, const char *table, const char *column)
 {
 	const char *parts[] = {sqlite3_db_filename(m->c->db, "main"), table, column ? column : ""};
-	uint64_t name = 0;
+	int64_t version;
+	struct err e;
 
-	if (mark_query(m, slice_str("PRAGMA schema_version"), take_number, &name) != 1)
+	if (own_sql_schema_version(m->c, &version, &e))
 		return 0;
+	uint64_t name = (uint64_t)version;
 	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
 		name = XXH3_64bits_withSeed(parts[i], strlen(parts[i]), name);
 	if (slots[name % SLOTS].name != name) {
+		int64_t rows = look_up(m->c, table, column);
+		if (rows < 0)
+			return 0;
 		slots[name % SLOTS].name = name;
-		slots[name % SLOTS].rows = look_up(m->c, table, column);
+		slots[name % SLOTS].rows = rows;
 	}
 	return slots[name % SLOTS].rows;
 }

@@ -191,11 +191,9 @@ static bool find_in_statement(struct needs_search *f)
 static int update(struct connection *c, struct statement *st, struct err *e)
 {
 	struct needs_search f = {.c = c, .st = st, .sql = slice_str(sqlite3_sql(st->stmt)), .e = e};
-	sqlite3_stmt *pragma = NULL;
+	int64_t version;
 
-	f.code = own_sql_kept(c, "PRAGMA schema_version", &pragma, e);
-	int64_t version = own_sql_next(c, pragma, &f.code, e) ? sqlite3_column_int64(pragma, 0) : 0;
-	sqlite3_reset(pragma);
+	f.code = own_sql_schema_version(c, &version, e);
 	if (f.code || (version && version == st->permissions_version))
 		return f.code;
 	buf_done(&st->permissions);

@@ -102,6 +102,16 @@ int own_sql_run_kept(struct connection *c, const char *literal, const struct val
 	return code ? code : connection_finish(c, stmt, e);
 }
 
+int own_sql_schema_version(struct connection *c, int64_t *ret_version, struct err *e)
+{
+	sqlite3_stmt *pragma = NULL;
+	int code = own_sql_kept(c, "PRAGMA schema_version", &pragma, e);
+
+	*ret_version = own_sql_next(c, pragma, &code, e) ? sqlite3_column_int64(pragma, 0) : 0;
+	sqlite3_reset(pragma);
+	return code;
+}
+
 int own_sql_describe(struct connection *c, const char *table, unsigned parts,
 		     struct table_description *d, struct err *e)
 {

@@ -24,6 +24,8 @@ int own_sql_kept(struct connection *c, const char *literal, sqlite3_stmt **ret_s
 /* Runs such a statement to its end. `params` has a value for each parameter. */
 int own_sql_run_kept(struct connection *c, const char *literal, const struct value *params,
 		     struct err *e);
+/* PRAGMA schema_version, as such a statement. */
+int own_sql_schema_version(struct connection *c, int64_t *ret_version, struct err *e);
 
 /* describe_table(), as the store's own statements. */
 int own_sql_describe(struct connection *c, const char *table, unsigned parts,
