@@ -637,12 +637,16 @@ int run_sqlite(struct run *run, const struct sql_statement *q, struct err *e)
 	run->last = NULL; /* other statements may displace it from the cache */
 	connection_start_clock(run->c);
 	zones_begin(q->descriptor.notes, ZONES_READ);
-	if (!hints_apply(run->c, q, run->r->sql->denied, &hinted))
-		return run_text(run, q, &run->r->offset, e);
-	int code = run_text(run, &hinted.statement, &run->r->offset, e);
+	connection_should_stop(run->c); /* the time counts from the first check */
+	bool changed = hints_apply(run->c, q, run->r->sql->denied, &hinted);
+	/* If time ran out, hints are undecided. A brief attempt is then repeated with more time. */
+	int code = connection_check_time(run->c, e);
+	if (!code)
+		code = run_text(run, changed ? &hinted.statement : q, &run->r->offset, e);
 	run->last = NULL;
 	zones_end();
-	hints_done(&hinted);
+	if (changed)
+		hints_done(&hinted);
 	return code;
 }
 
