@@ -2,8 +2,8 @@
 
 #include "common/sql_token.h"
 
-const char *const hint_openings[HINT_KINDS] = {HINT_KEY,  HINT_DENSE, HINT_FEW,
-					       HINT_MANY, HINT_WORDS, HINT_TOTALS};
+const char *const hint_openings[HINT_KINDS] = {HINT_KEY,   HINT_DENSE,	HINT_FEW,     HINT_MANY,
+					       HINT_WORDS, HINT_TOTALS, HINT_MEMBERS, HINT_FILTER};
 
 /* A comment separates tokens, so each leaves a space. */
 void hint_extract(struct slice sql, struct buf *text, struct buf *hints)

@@ -28,6 +28,18 @@
 #define HINT_WORDS "/*?words "
 /* Around a subquery of my_word_totals() over the whole table, with the same arguments. */
 #define HINT_TOTALS "/*?totals "
+/* The next two need feature level 5. They enclose HINT_TRUE and an expression in parentheses: a
+ * condition that always holds, and that the store may replace.
+ *
+ * The expression is the JSON value that a multi-valued key is searched for. The arguments are 1 if
+ * a row must have all of its members, or 0 for any; the number of rows after which the query could
+ * stop without this key, or 0; the quoted path; and the quoted column. */
+#define HINT_MEMBERS "/*?members "
+/* The expression is a condition on this table alone that WHERE implies, and that no index serves.
+ * No outer join makes the table optional. The arguments are the SELECT's number (see HINT_KEY) and
+ * the quoted names of the tables that it joins. */
+#define HINT_FILTER "/*?filter "
+#define HINT_TRUE "1 OR "
 #define HINT_END "/*?*/"
 
 #define HINT_NAME_MAX 260 /* bytes of a name, with its NUL */
@@ -42,6 +54,8 @@ struct hint {
 		HINTED_MANY,
 		HINTED_WORDS,
 		HINTED_TOTALS,
+		HINTED_MEMBERS,
+		HINTED_FILTER,
 		HINT_KINDS
 	} kind;
 	struct slice arguments;

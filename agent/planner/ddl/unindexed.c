@@ -2,8 +2,11 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
-#include "agent/planner/expr/resolve.h"
+#include "agent/planner/expr/call/call.h"
+#include "common/mysql/hint.h"
 #include "common/mysql/stored.h"
+
+#include <string.h>
 
 #define MEMBER_LENGTH_MAX 512 /* of a string */
 #define NAME(key) (int)(key)->name.n, (const char *)(key)->name.p
@@ -11,6 +14,31 @@
 bool unindexed_is_array(const struct ast *x)
 {
 	return x && x->kind == AST_CAST && x->flags & AST_F_ARRAY;
+}
+
+struct json_place unindexed_place(const struct ast *x, const struct ast *path)
+{
+	if (!path && ((x->kind == AST_OP && x->word == S_ARROW) ||
+		      (x->kind == AST_CALL && call_is(x, "JSON_EXTRACT") && ast_count(x) == 2))) {
+		x = x->first;
+		path = x->next;
+	}
+	if (x->kind != AST_COLUMN ||
+	    (path && (path->kind != AST_TEXT || !slice_begins(path->text, "$") ||
+		      path->text.n >= HINT_NAME_MAX || slice_has(path->text, "*/") ||
+		      memchr(path->text.p, 0, path->text.n))))
+		return (struct json_place){0};
+	return (struct json_place){x, path ? path->text : slice_str("$")};
+}
+
+struct json_place unindexed_array_of(struct emit *m, const struct my_column *hidden)
+{
+	struct slice sql;
+	const struct ast *x = my_column_is_hidden(hidden)
+				      ? define_parse_expression(m, hidden->generated, &sql)
+				      : NULL;
+
+	return unindexed_is_array(x) ? unindexed_place(x->first, NULL) : (struct json_place){0};
 }
 
 /* Without mysql_defaults, earlier releases accepted any spatial key. */
@@ -37,13 +65,16 @@ static void check_spatial(struct emit *m, const struct my_table *t, const struct
 static void check_arrays(struct emit *m, const struct my_table *t, const struct my_key *key)
 {
 	unsigned arrays = 0;
+	bool searched = false;
 	struct slice sql;
 
 	for (const struct my_part *p = key->parts; p < key->parts + key->parts_n; p++) {
-		if (!p->expression.n ||
-		    !unindexed_is_array(define_parse_expression(m, p->expression, &sql)))
+		const struct ast *x =
+			p->expression.n ? define_parse_expression(m, p->expression, &sql) : NULL;
+		if (!unindexed_is_array(x))
 			continue;
 		arrays++;
+		searched = unindexed_place(x->first, NULL).column;
 		if (p->desc)
 			emit_fail(m, 1221, "HY000", "The array in index '%.*s' cannot be DESC",
 				  NAME(key));
@@ -60,10 +91,10 @@ static void check_arrays(struct emit *m, const struct my_table *t, const struct 
 			     : NULL;
 	if (problem)
 		emit_fail(m, 1235, "42000", "Multi-valued index '%.*s' %s", NAME(key), problem);
-	else
+	else if (!searched)
 		emit_warning(m, 1235,
-			     "Multi-valued index '%.*s' is kept in the definition, but does not "
-			     "speed up MEMBER OF, JSON_CONTAINS or JSON_OVERLAPS",
+			     "Multi-valued index '%.*s' speeds up no query, because its array is "
+			     "neither a column nor a path in one",
 			     NAME(key));
 }
 

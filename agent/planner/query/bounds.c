@@ -4,6 +4,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/query/select.h"
 
+#define PLACE_FOUND 4u /* beside enum table_place */
 #define CONSTANT_HEIGHT_MAX 6
 #define COMPOUND_BYTES_MAX 65536 /* each part of a UNION walks over all the others here */
 
@@ -92,7 +93,7 @@ static bool is_prefix(const struct ast *pattern)
 	       *pattern->text.p != '%' && *pattern->text.p != '_';
 }
 
-static struct bound bound_of(struct select *s, const struct ast *x)
+struct bound bounds_of(struct select *s, const struct ast *x)
 {
 	struct bound b = {.x = x, .kind = BOUND_RANGE}, none = b;
 
@@ -144,7 +145,7 @@ static void add(struct select *s, const struct ast *x, struct bounds *b)
 		for (x = x->first; x && !b->more; x = x->next)
 			add(s, x, b);
 	} else if (b->n < BOUNDS_MAX) {
-		b->of[b->n++] = bound_of(s, x);
+		b->of[b->n++] = bounds_of(s, x);
 	} else {
 		b->more = true;
 	}
@@ -167,7 +168,7 @@ static void add_on(struct select *s, const struct ast *x, struct bounds *b)
 		for (x = x->first; x; x = x->next)
 			add_on(s, x, b);
 	} else if (b->n < BOUNDS_MAX && x->height <= CONSTANT_HEIGHT_MAX && is_qualified(x)) {
-		b->of[b->n] = bound_of(s, x);
+		b->of[b->n] = bounds_of(s, x);
 		b->of[b->n].joins = true;
 		b->n += b->of[b->n].on.column != NULL;
 	}
@@ -183,6 +184,31 @@ void bounds_find(struct select *s, const struct ast *where, struct bounds *ret)
 	     x->kind == AST_JOIN && x->word != W_RIGHT; x = x->first)
 		if (x->word != W_LEFT && ast_find(x, AST_ON))
 			add_on(s, ast_find(x, AST_ON)->first, ret);
+}
+
+/* The places of all tables of that name in a part of FROM, which itself has the place `here`. */
+static unsigned places_in(const struct ast *x, struct slice name, unsigned here)
+{
+	if (x->kind != AST_JOIN) {
+		const struct ast *alias = ast_find(x, AST_ALIAS);
+		return slice_eq_nocase(alias ? alias->text : x->text, name) ? here : 0;
+	}
+	const struct ast *first = x->word == W_RIGHT ? x->first->next : x->first;
+	const struct ast *second = x->word == W_RIGHT ? x->first : x->first->next;
+	return places_in(first, name, here) |
+	       places_in(second, name,
+			 here | (x->word == W_LEFT || x->word == W_RIGHT ? PLACE_OPTIONAL : 0) |
+				 (second->kind == AST_JOIN ? PLACE_NESTED : 0));
+}
+
+unsigned bounds_place(const struct select *s, const struct scope_table *t)
+{
+	const struct ast *from = ast_find(s->x, AST_FROM);
+	unsigned places = 0;
+
+	for (const struct ast *x = from->first; x; x = x->next)
+		places |= places_in(x, t->name, PLACE_FOUND);
+	return places ? places & ~PLACE_FOUND : PLACE_OPTIONAL | PLACE_NESTED;
 }
 
 /* --- keys --- */
@@ -219,6 +245,17 @@ struct reach bounds_reach(const struct bounds *b, const struct scope_table *t,
 	}
 	r.unique = r.bounds && my_key_is_unique(key);
 	return r;
+}
+
+bool bounds_is_in_key(struct base c)
+{
+	const struct my_table *t = c.column->table;
+
+	for (uint32_t k = 0; k < t->keys_n; k++)
+		for (uint32_t part = 0; part < t->keys[k].parts_n; part++)
+			if (bounds_is_part(&t->keys[k], part, c))
+				return true;
+	return false;
 }
 
 bool bounds_sorts(struct base c)

@@ -48,10 +48,21 @@ struct base bounds_base(struct select *s, const struct ast *x);
 struct base bounds_base_of_by(struct select *s, const struct ast *by);
 /* Has it the same value in all rows and whenever the statement evaluates it? */
 bool bounds_is_constant(const struct ast *x);
+struct bound bounds_of(struct select *s, const struct ast *condition);
 void bounds_find(struct select *s, const struct ast *where, struct bounds *ret);
 struct reach bounds_reach(const struct bounds *b, const struct scope_table *t,
 			  const struct my_key *key);
 
+enum table_place {
+	PLACE_OPTIONAL = 1, /* an outer join may give it a row of NULLs */
+	PLACE_NESTED = 2,   /* in a join within parentheses, whose rowids SQLite hides */
+};
+
+/* Where a table is in FROM, as a set of these flags; both if that is not known. */
+unsigned bounds_place(const struct select *s, const struct scope_table *t);
+
+/* Is the column any part of an index? */
+bool bounds_is_in_key(struct base c);
 /* Do the indexes that have the column sort it as MIN, MAX and ORDER BY do? An ENUM's do not. */
 bool bounds_sorts(struct base c);
 /* Is the column this part of the key? The rowid follows the last part. */

@@ -1,5 +1,6 @@
 #include "agent/planner/query/hint.h"
 
+#include "agent/planner/ddl/unindexed.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/query/select.h"
@@ -8,8 +9,9 @@
 
 #include <string.h>
 
-#define LIMIT_GUESS 50	 /* for a parameter */
-#define LIMIT_MAX 100000 /* a larger one is as good as none */
+#define LIMIT_GUESS 50	     /* for a parameter */
+#define LIMIT_MAX 100000     /* a larger one is as good as none */
+#define FILTER_NODES_MAX 256 /* of the conditions that are examined for one table */
 
 static bool fits(struct slice name)
 {
@@ -141,6 +143,15 @@ static int64_t rows_wanted(const struct select *s)
 			: n->text.n > 9	       ? LIMIT_MAX
 					       : number_read_int(n->text);
 	return rows < LIMIT_MAX ? rows : 0;
+}
+
+/* The rows after which the query stops, if an index has them in its order; or 0. */
+static int64_t rows_read(struct select *s, const struct bounds *b)
+{
+	const struct ast *order = ast_find(s->x, AST_ORDER);
+	int64_t rows = rows_wanted(s);
+
+	return rows && order && !bounds_ordering(b, bounds_base_of_by(s, order->first)) ? 0 : rows;
 }
 
 static void mark_keys(struct select *s, const struct bounds *b, const struct choice *c,
@@ -298,7 +309,211 @@ void hint_words(struct select *s, const struct bounds *b)
 	for (uint32_t i = 0; i < b->n; i++) {
 		const struct ast *match = hint_match_of(b->of[i].x);
 		const struct term *opening = match ? opening_of(s, match, HINT_WORDS) : NULL;
-		if (opening)
+		if (opening &&
+		    !(bounds_place(s, bounds_base(s, match->first->first).table) & PLACE_NESTED))
 			add(s, b->of[i].x, -1, opening);
 	}
+}
+
+/* --- members --- */
+
+/* Is it a constant, also after the functions that make JSON of constants? */
+static bool is_given_json(const struct ast *x)
+{
+	if (x->kind == AST_CAST)
+		return is_given_json(x->first);
+	if (x->kind != AST_CALL || !call_is(x, "JSON_ARRAY JSON_QUOTE"))
+		return is_given(x) || bounds_is_constant(x);
+	for (x = x->first; x; x = x->next)
+		if (!is_given_json(x))
+			return false;
+	return true;
+}
+
+static bool has_key(struct emit *m, struct base c, struct slice path)
+{
+	const struct my_table *t = c.column->table;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		struct json_place key = unindexed_array_of(m, &t->columns[i]);
+		if (key.column && my_name_eq(key.column->text, c.column->name) &&
+		    slice_eq(key.path, path))
+			return true;
+	}
+	return false;
+}
+
+/* The mark for a search of `array`, which is a part of the condition `x`; or NULL. */
+static const struct term *mark_members(struct select *s, const struct bounds *b,
+				       const struct ast *x, struct json_place array,
+				       const struct ast *wanted)
+{
+	struct base c = bounds_base(s, array.column);
+	struct emit *m = s->m;
+
+	if (!c.column || !is_given_json(wanted) || !has_key(m, c, array.path) ||
+	    !fits(c.column->name) || bounds_place(s, c.table) & PLACE_NESTED)
+		return NULL;
+	struct choice keys = choice_of(b, (struct base){0});
+	const struct term *names = names_of(m, c);
+	if (keys.unique || !names)
+		return NULL;
+
+	/* JSON_EXTRACT converts its first argument as JSON_CONTAINS and JSON_OVERLAPS do. */
+	struct ast root = {.kind = AST_TEXT, .text = slice_str("$")}, argument = *wanted;
+	struct ast call = {.kind = AST_CALL,
+			   .height = x->height,
+			   .first = &argument,
+			   .text = slice_str(x->kind == AST_CALL ? "JSON_EXTRACT" : "JSON_ARRAY")};
+	argument.next = x->kind == AST_CALL ? &root : NULL;
+	return TERM(m, "(" HINT_MEMBERS "% %*/" HINT_TRUE "(%)" HINT_END ")", names,
+		    TERM(m, "% % % %", x->kind == AST_CALL && call_is(x, "JSON_CONTAINS"),
+			 keys.n ? 1 : rows_read(s, b), term_name(m, array.path),
+			 term_name(m, c.column->name)),
+		    resolve(m, &call));
+}
+
+static const struct term *members_of(struct select *s, const struct bounds *b, const struct ast *x)
+{
+	if (x->kind == AST_OP && x->word == W_MEMBER && !(x->flags & AST_F_NOT))
+		return mark_members(s, b, x, unindexed_place(x->first->next, NULL), x->first);
+	if (x->kind != AST_CALL || !call_is(x, "JSON_CONTAINS JSON_OVERLAPS") ||
+	    ast_find(x, AST_QUALIFIER) || ast_count(x) < 2)
+		return NULL;
+
+	const struct ast *first = x->first, *second = first->next;
+	const struct term *mark =
+		mark_members(s, b, x, unindexed_place(first, second->next), second);
+	return mark || call_is(x, "JSON_CONTAINS")
+		       ? mark
+		       : mark_members(s, b, x, unindexed_place(second, NULL), first);
+}
+
+static const struct term *joined(struct emit *m, const char *form, const struct term *a,
+				 const struct term *b)
+{
+	return a && b ? TERM(m, form, a, b) : a ? a : b;
+}
+
+/* Resolving a condition again would repeat its notes. */
+static bool may_repeat(const struct emit *m)
+{
+	return emit_is_corrected(m) && emit_ok(m) && !m->d->notes;
+}
+
+const struct term *hint_members(struct select *s, const struct bounds *b)
+{
+	const struct term *all = NULL;
+
+	for (uint32_t i = 0; i < b->n && s->m->has_hidden && may_repeat(s->m); i++)
+		all = joined(s->m, "% AND %", all, members_of(s, b, b->of[i].x));
+	return all;
+}
+
+/* --- filters --- */
+
+struct filter {
+	struct select *s;
+	const struct scope_table *table;
+	struct base column; /* any that the conditions name */
+	int nodes_left;
+};
+
+/* Does it depend only on one row of the table, and has it neither effects nor errors that depend on
+ * that row? */
+static bool is_local(struct filter *f, const struct ast *x)
+{
+	static const uint16_t operators[] = {S_EQ,   S_NE,	  S_LT,	 S_LE, S_GT,
+					     S_GE,   S_NULL_SAFE, W_IS,	 W_IN, W_BETWEEN,
+					     W_LIKE, W_NOT,	  W_AND, W_OR};
+	bool known =
+		x->kind == AST_LIST ||
+		(x->kind == AST_CALL && call_is(x, "DATE YEAR MONTH LOWER UPPER IFNULL COALESCE"));
+
+	if (--f->nodes_left < 0)
+		return false;
+	if (x->kind == AST_COLUMN) {
+		struct base c = bounds_base(f->s, x);
+		if (c.table == f->table)
+			f->column = c;
+		return c.table == f->table;
+	}
+	for (size_t i = 0; x->kind == AST_OP && i < sizeof operators / sizeof operators[0]; i++)
+		known |= x->word == operators[i];
+	if (!known)
+		return bounds_is_constant(x);
+	for (x = x->first; x; x = x->next)
+		if (!is_local(f, x))
+			return false;
+	return true;
+}
+
+/* A condition on the table alone that is true whenever x is; NULL: there is none. For
+ * (a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4) and the table a, it is a.x = 1 OR a.x = 3. */
+static const struct term *implied(struct filter *f, const struct ast *x)
+{
+	struct emit *m = f->s->m;
+
+	if (x->kind == AST_OP && (x->word == W_AND || x->word == W_OR)) {
+		const struct term *all = NULL;
+		for (const struct ast *part = x->first; part; part = part->next) {
+			const struct term *one = implied(f, part);
+			if (!one && x->word == W_OR)
+				return NULL;
+			all = joined(m, x->word == W_OR ? "(% OR %)" : "(% AND %)", all, one);
+		}
+		return all;
+	}
+	if (!is_local(f, x) || bounds_is_constant(x))
+		return NULL;
+	/* SQLite has an estimate for what a key serves, and would multiply the two. */
+	struct base on = bounds_of(f->s, x).on;
+	return on.column && bounds_is_in_key(on) ? NULL : TERM(m, "(%)", compare_where(m, x));
+}
+
+/* A query around this one may want only a few of its rows, by a condition or a LIMIT. */
+static bool is_read_whole(struct select *s, const struct bounds *b)
+{
+	const struct ast *top = s->m->statement;
+
+	top = ast_is_query(top) ? top : ast_find_query(top);
+	if (s->scope.outer || rows_read(s, b))
+		return false;
+	return top == s->x || (select_is_grouped(s->x) && !ast_find(s->x, AST_GROUP)) ||
+	       (!ast_find(top, AST_WHERE) &&
+		(!ast_find(top, AST_LIMIT) || ast_find(top, AST_GROUP)));
+}
+
+const struct term *hint_filters(struct select *s, const struct bounds *b)
+{
+	struct emit *m = s->m;
+	const struct term *all = NULL, *tables = NULL;
+	unsigned n = 0;
+
+	if (!s->scope.tables->next || !b->n || !may_repeat(m) || !is_read_whole(s, b) ||
+	    choice_of(b, (struct base){0}).unique)
+		return NULL;
+	for (const struct scope_table *t = s->scope.tables; t; t = t->next) {
+		if (bounds_place(s, t))
+			continue;
+		n++;
+		if (t->stored && fits(t->stored->table.name))
+			tables = joined(m, "% %", tables, term_name(m, t->stored->table.name));
+	}
+	const struct scope_hint *key = s->scope.hints;
+	while (key && key->query < 0)
+		key = key->next;
+	int64_t query = key ? key->query : m->names++;
+	for (const struct scope_table *t = s->scope.tables; t && n > 1; t = t->next) {
+		struct filter f = {.s = s, .table = t, .nodes_left = FILTER_NODES_MAX};
+		const struct term *test = NULL;
+		for (uint32_t i = bounds_place(s, t) ? b->n : 0; i < b->n; i++)
+			test = joined(m, "% AND %", test, implied(&f, b->of[i].x));
+		const struct term *names = test && f.column.column ? names_of(m, f.column) : NULL;
+		if (names)
+			all = joined(m, "% AND %", all,
+				     TERM(m, "(" HINT_FILTER "% % %*/" HINT_TRUE "(%)" HINT_END ")",
+					  names, query, tables, test));
+	}
+	return all;
 }

@@ -3,7 +3,7 @@
  * The conditions on keys are marked only if SQLite has a choice that depends on their values:
  * between two keys, between a key and a join, between a range and an order, or between a key and
  * the order that a LIMIT wants. A query that a unique key answers has no marks, and costs nothing
- * more.
+ * more. Conditions that no key serves are marked only in a join that has to read all its rows.
  */
 #ifndef DROVER_AGENT_PLANNER_QUERY_HINT_H
 #define DROVER_AGENT_PLANNER_QUERY_HINT_H
@@ -28,6 +28,10 @@ const struct term *hint_totals(struct emit *m, const struct ast *match,
 			       const struct term *subquery);
 /* Marked copies of the conditions in ON, for WHERE; or NULL. */
 const struct term *hint_joins(struct select *s, const struct bounds *b);
+/* Further conditions for WHERE, which are true unless the store replaces them; or NULL. Call them
+ * after WHERE is resolved, and hint_filters() only if it may be evaluated twice. */
+const struct term *hint_members(struct select *s, const struct bounds *b);
+const struct term *hint_filters(struct select *s, const struct bounds *b);
 /* The resolved condition `x`, within its mark if it has one. */
 struct typed hint_put(struct emit *m, const struct ast *x, struct typed t);
 

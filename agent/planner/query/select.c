@@ -113,8 +113,12 @@ static const struct term *searched(struct select *s, const struct ast *where, bo
 
 	const struct term *test = first_where(m, &s->scope, &s->first, where);
 	test = both(m, both(m, test, hint_joins(s, b)), keyset_bound(s, b));
-	if (m->warns || m->d->deferred_n || m->wanted || from_warns)
-		return test; /* it must be evaluated only once */
+	test = both(m, test, hint_members(s, b));
+	if (m->warns || m->d->deferred_n || m->wanted) /* it must be evaluated only once */
+		return test;
+	test = both(m, test, hint_filters(s, b));
+	if (from_warns)
+		return test;
 	const struct term *narrow = narrow_groups(s, b, test);
 	narrow = narrow ? narrow : narrow_order(s, b, test);
 	m->undescribed |= narrow != NULL;

@@ -11,6 +11,10 @@
  *     many rows.
  *   - words: MATCH is tried only on the rows that a full-text index names (word_index.h).
  *   - totals: that index supplies the figures for the relevance, in place of a scan.
+ *   - members: MEMBER OF, JSON_CONTAINS and JSON_OVERLAPS are tried only on the rows that a
+ *     multi-valued index names (word_index.h).
+ *   - filter: in a large join, conditions that no index serves are sampled, and SQLite is told how
+ *     many rows meet them (filter.h).
  *
  * A query is correct without this: on the writer, and whenever anything fails here. Any client can
  * write hints in the form of release 0.3.0. They are ignored for tables that the client might not

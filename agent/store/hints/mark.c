@@ -1,6 +1,7 @@
 #include "agent/store/hints/mark.h"
 
 #include "agent/store/sqlite/needs.h"
+#include "common/mysql/number.h"
 #include "common/proto/own_tables.h"
 #include "common/sql_token.h"
 
@@ -23,6 +24,24 @@ void mark_find(struct marked *m)
 			token_name(table, false, k->table, sizeof k->table) &&
 			!strchr(k->table, '@') && !own_table_is(slice_str(k->table), OWN_DROVER);
 	}
+}
+
+int64_t mark_number(const struct hint_mark *k, unsigned place)
+{
+	size_t at = 0;
+	struct token t = token_next(k->arguments, &at);
+
+	while (place--)
+		t = token_next(k->arguments, &at);
+	return t.kind == TOKEN_OTHER ? number_read_int(t.text) : 0;
+}
+
+struct slice mark_given(const struct hint_mark *k)
+{
+	struct slice given = k->inside;
+
+	slice_take(&given, HINT_TRUE);
+	return given;
 }
 
 /* The part of a query may use fewer parameters than the whole. */

@@ -15,9 +15,10 @@ struct hint_mark {
 	struct slice arguments; /* after the alias */
 	struct slice inside;	/* the piece of the query's text */
 	/* What was decided. */
-	double likelihood; /* HINTED_KEY; 0: not known */
+	double likelihood; /* HINTED_KEY, HINTED_FILTER; 0: not known */
+	bool tiny;	   /* HINTED_FILTER: the table has a few dozen rows at most */
 	bool dropped;	   /* HINTED_DENSE, HINTED_FEW, HINTED_MANY */
-	uint32_t param;	   /* has the rowids of HINTED_WORDS, or HINTED_TOTALS; 0: none */
+	uint32_t param;	   /* has the rowids that were found, or HINTED_TOTALS; 0: none */
 };
 
 struct marked {
@@ -30,6 +31,10 @@ struct marked {
 
 /* Fills `marks` from q's hints. Marks on tables that clients may not name freely are left out. */
 void mark_find(struct marked *m);
+/* The argument at this place, counting from 0 after the alias; 0 if it is no number. */
+int64_t mark_number(const struct hint_mark *k, unsigned place);
+/* The expression of HINTED_MEMBERS or HINTED_FILTER. */
+struct slice mark_given(const struct hint_mark *k);
 
 /* Runs a query as the client, with the parameters of the marked one. Calls row(), unless it is
  * NULL, for the first row. Returns 1 if there is one, 0 if not, and -1 after an error or a full

@@ -99,6 +99,11 @@ static void add_rows(const struct posting *w, struct row_list *ret)
 	}
 }
 
+size_t postings_bytes(const struct postings *p, struct fulltext_key key)
+{
+	return p->slots_n ? slot_of(p->slots, p->slots_n, key.digest.hash)->n : 0;
+}
+
 void postings_find(const struct postings *p, struct fulltext_key key, struct row_list *ret)
 {
 	if (!key.prefix && p->slots_n)

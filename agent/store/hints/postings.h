@@ -15,6 +15,8 @@ struct postings {
 
 void postings_done(struct postings *p);
 void postings_add(struct postings *p, struct fulltext_key key, int64_t rowid);
+/* The bytes that hold the rows of a key that is no prefix: at least one for each. */
+size_t postings_bytes(const struct postings *p, struct fulltext_key key);
 /* Adds the rows of all words that have this key. */
 void postings_find(const struct postings *p, struct fulltext_key key, struct row_list *ret);
 

@@ -2,8 +2,6 @@
 
 #include "agent/store/hints/estimate.h"
 #include "agent/store/sqlite/sample.h"
-#include "common/mysql/number.h"
-#include "common/sql_token.h"
 
 #include <math.h>
 
@@ -26,14 +24,8 @@ struct runner {
 
 static struct race_numbers numbers_of(const struct hint_mark *k)
 {
-	int64_t n[4];
-	size_t at = 0;
-
-	for (int i = 0; i < 4; i++) {
-		struct token t = token_next(k->arguments, &at);
-		n[i] = t.kind == TOKEN_OTHER ? number_read_int(t.text) : 0;
-	}
-	return (struct race_numbers){n[0], n[1], n[2], n[3]};
+	return (struct race_numbers){mark_number(k, 0), mark_number(k, 1), mark_number(k, 2),
+				     mark_number(k, 3)};
 }
 
 static void add_condition(struct marked *m, struct runner *r, struct hint_mark *k, int64_t limit)

@@ -61,3 +61,14 @@ void row_list_intersect(struct row_list *r, const struct row_list *other)
 	}
 	r->n = n;
 }
+
+void row_list_put_json(const struct row_list *r, struct buf *json)
+{
+	buf_put_text(json, "[");
+	for (size_t i = 0; i < r->n; i++) {
+		buf_append(json, ",", i > 0);
+		buf_append(json, "-", r->of[i] < 0);
+		buf_put_number(json, r->of[i] < 0 ? -(uint64_t)r->of[i] : (uint64_t)r->of[i]);
+	}
+	buf_put_text(json, "]");
+}

@@ -2,6 +2,8 @@
 #ifndef DROVER_AGENT_STORE_HINTS_ROW_LIST_H
 #define DROVER_AGENT_STORE_HINTS_ROW_LIST_H
 
+#include "common/buf.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,5 +22,7 @@ void row_list_sort(struct row_list *r);
 bool row_list_has(const struct row_list *sorted, int64_t rowid);
 /* Keeps those that `other` has, too. Both are sorted. */
 void row_list_intersect(struct row_list *r, const struct row_list *other);
+/* Appends it as a JSON array. */
+void row_list_put_json(const struct row_list *r, struct buf *json);
 
 #endif

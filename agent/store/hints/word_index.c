@@ -2,12 +2,15 @@
 
 #include "agent/store/functions/argument.h"
 #include "agent/store/hints/indexed_rows.h"
+#include "agent/store/hints/members.h"
 #include "agent/store/hints/postings.h"
 #include "agent/store/hints/row_log.h"
 #include "agent/store/schema/relations.h"
 #include "common/clock.h"
+#include "common/mysql/hint.h"
 #include "common/sql_token.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
@@ -19,10 +22,16 @@
 #define PAST_STATES 1024
 #define FEW_ROWS 100 /* candidates that are quick to try, however small the table is */
 
+/* How a row's columns become words. */
+struct word_rule {
+	enum weights weights;
+	char members[HINT_NAME_MAX]; /* the JSON path of a multi-valued key, or empty */
+};
+
 struct word_index {
 	char *path, *query; /* the database file; SQL that reads the rows from rowid ?1 on */
 	uint64_t table;
-	enum weights weights;
+	struct word_rule rule;
 	struct row_log log;
 	/* Under the lock of `all`. */
 	unsigned references;
@@ -99,17 +108,18 @@ static struct word_index *index_new(const char *path, const char *table, const c
 }
 
 static struct word_index *obtain(const char *path, const char *table, const char *query,
-				 enum weights weights)
+				 const struct word_rule *rule)
 {
 	struct word_index *x = NULL;
 
 	pthread_mutex_lock(&all.lock);
 	for (unsigned i = 0; i < all.n && !x; i++)
 		if (strcmp(all.of[i]->query, query) == 0 && strcmp(all.of[i]->path, path) == 0 &&
-		    all.of[i]->weights == weights)
+		    all.of[i]->rule.weights == rule->weights &&
+		    strcmp(all.of[i]->rule.members, rule->members) == 0)
 			x = all.of[i];
 	if (!x && (x = index_new(path, table, query))) {
-		x->weights = weights;
+		x->rule = *rule;
 		if (all.n == WORD_INDEXES_MAX)
 			remove_oldest();
 		all.of[all.n++] = x;
@@ -234,22 +244,39 @@ static bool seek(sqlite3_stmt *rows, int64_t rowid)
 	return sqlite3_step(rows) == SQLITE_ROW && sqlite3_column_int64(rows, 0) == rowid;
 }
 
-static void add_row(struct word_index *x, sqlite3_stmt *rows)
+static bool add_members(struct word_index *x, int64_t rowid, struct slice document)
+{
+	struct row_list hashes = {0};
+	bool ok = members_of(document, x->rule.members, &hashes);
+
+	if (ok && indexed_rows_put(&x->indexed, rowid,
+				   XXH3_64bits(hashes.of, hashes.n * sizeof *hashes.of)))
+		for (size_t i = 0; i < hashes.n; i++)
+			postings_add(&x->postings, members_key(hashes.of[i]), rowid);
+	row_list_done(&hashes);
+	return ok;
+}
+
+/* false: the row could not be read, and the index is unchanged. */
+static bool add_row(struct word_index *x, sqlite3_stmt *rows)
 {
 	int64_t rowid = sqlite3_column_int64(rows, 0);
-	struct fulltext_word w = {.weights = x->weights};
+	struct fulltext_word w = {.weights = x->rule.weights};
 	uint64_t hash = 0;
 	struct indexed_texts t;
 
 	texts_of(rows, &t);
+	if (x->rule.members[0])
+		return t.row.n == 1 && add_members(x, rowid, t.row.texts[0]);
 	for (size_t i = 0; i < t.row.n; i++)
 		hash = XXH3_64bits_withSeed(t.row.texts[i].p, t.row.texts[i].n, hash);
 	if (!indexed_rows_put(&x->indexed, rowid, hash))
-		return;
+		return true;
 	for (size_t i = 0; i < t.row.n; i++)
 		while (fulltext_next_word(&t.row.texts[i], &w.text))
 			if (!fulltext_is_ignored(w.text))
 				postings_add(&x->postings, fulltext_key(w), rowid);
+	return true;
 }
 
 static bool is_late(uint64_t rows, uint64_t until_ms)
@@ -262,10 +289,10 @@ static bool add_changed(struct word_index *x, sqlite3_stmt *rows, const struct r
 			uint64_t until_ms)
 {
 	for (size_t i = 0; i < changed->n && (x->complete || changed->of[i] < x->next); i++) {
-		if (seek(rows, changed->of[i]))
-			add_row(x, rows);
-		else
+		if (!seek(rows, changed->of[i]))
 			indexed_rows_remove(&x->indexed, changed->of[i]);
+		else if (!add_row(x, rows))
+			return false;
 		x->rewritten++;
 		if (sqlite3_reset(rows) != SQLITE_OK || !fits(x) || is_late(i, until_ms))
 			return false;
@@ -281,9 +308,8 @@ static void build(struct word_index *x, sqlite3_stmt *rows, uint64_t until_ms)
 	sqlite3_bind_int64(rows, 1, x->next);
 	while ((rc = sqlite3_step(rows)) == SQLITE_ROW) {
 		x->next = sqlite3_column_int64(rows, 0);
-		if (!fits(x) || is_late(x->rows++, until_ms))
+		if (!fits(x) || is_late(x->rows++, until_ms) || !add_row(x, rows))
 			break;
-		add_row(x, rows);
 	}
 	x->complete = rc == SQLITE_DONE;
 	x->built_ms += clock_mono_ms() - began_ms;
@@ -294,7 +320,7 @@ static void build(struct word_index *x, sqlite3_stmt *rows, uint64_t until_ms)
 static void read_rows(struct word_index *x, struct connection *c, uint64_t state,
 		      const struct row_list *changed)
 {
-	uint64_t ms = c->statement_ms_max / 4; /* the search itself still needs time */
+	uint64_t ms = (c->statement_ms_max + 3ull) / 4; /* the search itself still needs time */
 	uint64_t until_ms =
 		clock_mono_ms() + (ms && ms < WORD_INDEX_BUILD_MS ? ms : WORD_INDEX_BUILD_MS);
 	sqlite3_stmt *rows = NULL;
@@ -386,14 +412,28 @@ static bool enter(struct word_index *x, struct connection *c, uint64_t state)
 	return true;
 }
 
+/* Without the index, `limit` matches are found after about limit * rows / matches rows. Is it
+ * cheaper to list the matches? That is decided without reading the postings. */
+static bool beats_limit(const struct word_index *x, const struct fulltext_search *s, int64_t limit)
+{
+	size_t bytes = 0;
+
+	for (unsigned i = 0; i < s->n; i++) {
+		size_t one = postings_bytes(&x->postings, s->keys[i]);
+		bytes = !s->all ? bytes + one : !i || one < bytes ? one : bytes;
+	}
+	return (double)bytes <= 4 * sqrt((double)limit * (double)x->indexed.existing) + FEW_ROWS;
+}
+
 static bool search(struct word_index *x, struct connection *c, uint64_t state,
-		   const struct fulltext_search *s, struct row_list *ret)
+		   const struct fulltext_search *s, int64_t limit, struct row_list *ret)
 {
 	if (!enter(x, c, state))
 		return false;
-	if (x->complete)
+	bool found = limit <= 0 || beats_limit(x, s, limit);
+	if (found && x->complete)
 		find(x, s, ret);
-	bool found = add_unread(x, state, ret) && !ret->failed;
+	found = found && add_unread(x, state, ret) && !ret->failed;
 	row_list_sort(ret);
 	found &= ret->n <= (x->rows + x->rewritten) / 2 + FEW_ROWS;
 	pthread_mutex_unlock(&x->lock);
@@ -416,20 +456,9 @@ static char *query_of(const char *table, struct slice columns)
 	return sqlite3_str_finish(sql);
 }
 
-static void put_rowids(const struct row_list *r, struct buf *json)
-{
-	buf_put_text(json, "[");
-	for (size_t i = 0; i < r->n; i++) {
-		buf_append(json, ",", i > 0);
-		buf_append(json, "-", r->of[i] < 0);
-		buf_put_number(json, r->of[i] < 0 ? -(uint64_t)r->of[i] : (uint64_t)r->of[i]);
-	}
-	buf_put_text(json, "]");
-}
-
 /* Returns a reference, and the connection's state. NULL: it cannot use an index. */
 static struct word_index *open_index(struct connection *c, const char *table, struct slice columns,
-				     enum weights weights, uint64_t *ret_state)
+				     const struct word_rule *rule, uint64_t *ret_state)
 {
 	int64_t state = 0;
 
@@ -442,7 +471,7 @@ static struct word_index *open_index(struct connection *c, const char *table, st
 
 	char *query = query_of(table, columns);
 	struct word_index *x =
-		query ? obtain(sqlite3_db_filename(c->db, "main"), table, query, weights) : NULL;
+		query ? obtain(sqlite3_db_filename(c->db, "main"), table, query, rule) : NULL;
 	sqlite3_free(query);
 	*ret_state = (uint64_t)state;
 	return x;
@@ -455,24 +484,42 @@ static void close_index(struct word_index *x)
 	pthread_mutex_unlock(&all.lock);
 }
 
-bool word_index_search(struct connection *c, const char *table, struct slice columns,
-		       const struct fulltext_query *q, struct buf *ret_rowids)
+static bool list_rowids(struct connection *c, const char *table, struct slice columns,
+			const struct word_rule *rule, const struct fulltext_search *s,
+			int64_t limit, struct buf *ret_rowids)
 {
-	struct fulltext_search s;
 	struct row_list rowids = {0};
 	uint64_t state;
-	struct word_index *x = fulltext_query_keys(q, &s)
-				       ? open_index(c, table, columns, q->weights, &state)
-				       : NULL;
+	struct word_index *x = open_index(c, table, columns, rule, &state);
 
 	if (!x)
 		return false;
-	bool found = search(x, c, state, &s, &rowids);
+	bool found = search(x, c, state, s, limit, &rowids);
 	close_index(x);
 	if (found)
-		put_rowids(&rowids, ret_rowids);
+		row_list_put_json(&rowids, ret_rowids);
 	row_list_done(&rowids);
 	return found && buf_ok(ret_rowids);
+}
+
+bool word_index_search(struct connection *c, const char *table, struct slice columns,
+		       const struct fulltext_query *q, struct buf *ret_rowids)
+{
+	struct word_rule rule = {.weights = q->weights};
+	struct fulltext_search s;
+
+	return fulltext_query_keys(q, &s) &&
+	       list_rowids(c, table, columns, &rule, &s, 0, ret_rowids);
+}
+
+bool word_index_members(struct connection *c, const char *table, struct slice column,
+			const char *path, const struct fulltext_search *s, int64_t limit,
+			struct buf *ret_rowids)
+{
+	struct word_rule rule = {0};
+
+	sqlite3_snprintf(sizeof rule.members, rule.members, "%s", path);
+	return *path && list_rowids(c, table, column, &rule, s, limit, ret_rowids);
 }
 
 /* --- counting the rows of a word, or all rows if it is NULL --- */
@@ -536,7 +583,8 @@ bool word_index_count(struct connection *c, const char *table, struct slice colu
 		      const struct fulltext_query *q, struct fulltext_totals *ret)
 {
 	uint64_t state;
-	struct word_index *x = open_index(c, table, columns, q->weights, &state);
+	struct word_index *x =
+		open_index(c, table, columns, &(struct word_rule){.weights = q->weights}, &state);
 
 	if (!x)
 		return false;

@@ -1,4 +1,5 @@
-/* The indexes of FULLTEXT keys: for each word, the rows that may contain it.
+/* The indexes of FULLTEXT and multi-valued keys: for each word, the rows that may contain it. The
+ * words of a multi-valued key are the members of a JSON array (members.h).
  *
  * An index is derived from its table and kept in the memory of each node that searches it. It is in
  * no file, log entry, digest or backup, so nothing that writes a table needs to know of it. The
@@ -8,8 +9,8 @@
  * complete, and may have more. The writer logs the rowids that it writes or vacates (row_log.h). A
  * search in a newer state first adds the words of those rows. One in an older state, as in a
  * transaction, takes as further candidates the rows that were written since the last complete state
- * before it. If the log does not reach that far, the index is built again, or not used. MATCH is
- * evaluated on all candidates, so surplus ones are harmless.
+ * before it. If the log does not reach that far, the index is built again, or not used. The
+ * condition is evaluated on all candidates, so surplus ones are harmless.
  *
  * The totals for the relevance are exact, so that all nodes rank alike. A word's rows are counted
  * in the index, except those for which it may be wrong (indexed_rows.h), which are read.
@@ -35,6 +36,11 @@
  * names. false: all rows have to be tried. */
 bool word_index_search(struct connection *c, const char *table, struct slice columns,
 		       const struct fulltext_query *q, struct buf *ret_rowids);
+/* The same for the members at `path` in one column. If `limit` is not 0, the query has another way
+ * to stop after that many rows, and the result is false unless the index finds few enough. */
+bool word_index_members(struct connection *c, const char *table, struct slice column,
+			const char *path, const struct fulltext_search *s, int64_t limit,
+			struct buf *ret_rowids);
 /* false: all rows have to be counted. */
 bool word_index_count(struct connection *c, const char *table, struct slice columns,
 		      const struct fulltext_query *q, struct fulltext_totals *ret);

@@ -64,6 +64,9 @@ agrees("in an empty table")
 near("INSERT INTO docs VALUES " + ",".join(f"({i * 3 - 300}, {text()}, {text()})" for i in range(300)))
 agrees("after INSERT", 100)
 near("UPDATE docs SET a = 'fresh', b = NULL WHERE id = 3")
+check("a search within a nested join",
+      near("SELECT x.id FROM docs x JOIN (docs d JOIN docs y ON y.id = d.id) ON d.id = x.id "
+           "WHERE MATCH (d.a, d.b) AGAINST ('fresh')"), [(3,)])
 far("REPLACE INTO docs VALUES (6, NULL, 'fresh lamp'), (7, 'fresh', 'fresh')")
 near("UPDATE docs SET id = -1000 WHERE id = 7")
 near("DELETE FROM docs WHERE id > 500")

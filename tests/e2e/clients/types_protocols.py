@@ -40,7 +40,8 @@ check("the result types are MySQL's", [column[1] for column in cursor.descriptio
 
 for sql, word in (("CREATE TABLE maria (p POINT REF_SYSTEM_ID=4326 NOT NULL, KEY (p(25)))", "REF_SYSTEM_ID"),
                   ("CREATE SPATIAL INDEX near ON maria (p)", "Spatial"),
-                  ("ALTER TABLE maria ADD j JSON, ADD KEY ((CAST(j AS SIGNED ARRAY)))", "Multi-valued")):
+                  ("ALTER TABLE maria ADD j JSON, ADD KEY ((CAST(JSON_KEYS(j) AS SIGNED ARRAY)))",
+                   "Multi-valued")):
     run(sql)
     check(f"{word} warns", [row[2].split()[0] for row in run("SHOW WARNINGS")], [word])
 run("INSERT INTO maria (p) VALUES (GeomFromText('POINT(1 2)'))")
