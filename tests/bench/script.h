@@ -1,23 +1,22 @@
-/* Takes figures from a measurement in Python, which tests/bench/proxy.sh runs on a cluster of its
- * own. It prints "figure: NAME VALUE" for each run. */
+/* Takes figures from a script, which prints "figure: NAME VALUE" for each run. */
 #ifndef DROVER_TESTS_BENCH_SCRIPT_H
 #define DROVER_TESTS_BENCH_SCRIPT_H
 
 #include "tests/bench/bench.h"
 
-static inline int script_measure(struct bench *b, const char *measurement, struct figure *figures,
-				 size_t n)
+/* The script gets a network of its own, and as arguments the measurement, runs and seconds. */
+static inline int script_run(struct bench *b, const char *script, const char *measurement,
+			     struct figure *figures, size_t n)
 {
 	char line[1000], name[64];
 	double value;
 
 	snprintf(line, sizeof line,
-		 "DROVER=$DROVER_COMMAND unshare --net sh -c 'ip link set lo up; exec "
-		 "tests/bench/proxy.sh %s %u %u'",
-		 measurement, b->runs, b->seconds);
+		 "DROVER=$DROVER_COMMAND unshare --net sh -c 'ip link set lo up; exec %s %s %u %u'",
+		 script, measurement, b->runs, b->seconds);
 	FILE *f = popen(line, "re");
 	if (!f)
-		return err_sys(&b->err, ERR_IO, errno, "tests/bench/proxy.sh");
+		return err_sys(&b->err, ERR_IO, errno, "%s", script);
 	while (fgets(line, sizeof line, f)) {
 		if (sscanf(line, "figure: %63s %lf", name, &value) != 2) {
 			fputs(line, stderr);
@@ -35,6 +34,13 @@ static inline int script_measure(struct bench *b, const char *measurement, struc
 			bench_tell(&figures[i]);
 	}
 	return 0;
+}
+
+/* Takes a measurement in Python on a cluster of three nodes. */
+static inline int script_measure(struct bench *b, const char *measurement, struct figure *figures,
+				 size_t n)
+{
+	return script_run(b, "tests/bench/proxy.sh", measurement, figures, n);
 }
 
 #endif
