@@ -421,10 +421,11 @@ $(B)/e2e/droverd-scrambled: common/err.c $(call obj,agent/main.c) $(AGENT_LIB) $
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_SCRAMBLE $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS)
 
-# Agents that check the planner's descriptors, and that measure serial time.
+# Agents that check the planner's descriptors, measure serial time, and count SQLite's steps.
 WRAP_checked := claims_run
 WRAP_serial := strand_start
-$(B)/e2e/droverd-checked $(B)/e2e/droverd-serial: $(B)/e2e/droverd-%: $(B)/obj/tests/e2e/agents/%.o \
+WRAP_steps := sqlite3_step
+$(addprefix $(B)/e2e/droverd-,checked serial steps): $(B)/e2e/droverd-%: $(B)/obj/tests/e2e/agents/%.o \
 		$(call obj,agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
