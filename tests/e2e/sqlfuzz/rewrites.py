@@ -13,7 +13,7 @@ import sys
 
 from client import Client, Result
 from oracles import Finding
-from reduce import drop_steps, shrink_step
+from reduce import shrink_step
 from rewrite_statements import Statements
 from rewrite_tables import RESET
 from tree import literal, render
@@ -175,9 +175,13 @@ class Comparison:
         statement = next(filter(fails, single), statement)
         while (smaller := shrink_step(statement, fails)) != statement:
             statement = smaller
-        setup = drop_steps([*setup, statement], lambda steps: fails_after(steps[:-1]))[:-1]
-        for at in reversed(range(len(setup))):
-            setup[at] = shrink_step(setup[at], lambda step: fails_after([*setup[:at], step, *setup[at + 1:]]))
+        setup = list(setup)
+        for at in reversed(range(len(setup))):  # from the end, since a step needs only earlier ones
+            before, after = setup[:at], setup[at + 1:]
+            if fails_after(before + after):
+                del setup[at]
+            else:
+                setup[at] = shrink_step(setup[at], lambda step: fails_after([*before, step, *after]))
         self.create(setup)
         return setup, statement, self.judge(statement) or finding
 
