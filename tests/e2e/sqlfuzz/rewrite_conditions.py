@@ -4,13 +4,13 @@ import dataclasses
 import re
 from decimal import Decimal
 
-from rewrite_tables import STORED
+from rewrite_tables import GENERATORS, STORED
 from tree import Node, Value, clause, listing, literal
 
 ROUNDS = 3  # executions of a statement, each with other values
 
 # `table` is an alias, or '' if the name cannot be qualified.
-Column = collections.namedtuple('Column', 'table name kind')
+Column = collections.namedtuple('Column', 'table name kind is_indexed', defaults=(False,))
 
 COMPARABLE = {'int': ('int', 'unsigned', 'decimal'), 'unsigned': ('unsigned', 'int', 'decimal'),
               'decimal': ('decimal', 'int', 'unsigned'), 'string': ('string', 'loose', 'binary', 'enum'),
@@ -61,6 +61,10 @@ def condition(template, *children):
     return Node(template, children, 'expression', 'condition')
 
 
+def where_clause(terms):
+    return listing([clause(' WHERE {}', listing(terms, ' AND '))] if terms else [])
+
+
 @dataclasses.dataclass
 class Scope:
     """The columns of a FROM clause, or of a part of it."""
@@ -92,9 +96,13 @@ class Conditions:
         self.converts = True  # strings may be compared with numbers
         self.has_values = True  # false in a view, which has no parameters
         self.tables_left = 0
+        self.aim = 0  # how often to choose what most rules need, such as a bare indexed column
 
     def chance(self, probability):
         return self.dice.random() < probability
+
+    def aims(self):
+        return self.chance(self.aim)
 
     def choose(self, weights):
         return self.dice.choices(list(weights), weights.values())[0]
@@ -128,20 +136,22 @@ class Conditions:
     def column(self, columns, kinds=None):
         """Returns None if there is none of these kinds."""
         fitting = [column for column in columns if not kinds or column.kind in kinds]
+        if self.aims():
+            fitting = [column for column in fitting if column.is_indexed] or fitting
         return self.dice.choice(fitting) if fitting else None
 
     def operand(self, scope, column, computed=.15):
         """Returns the column or a function of it, and the kind."""
         name = self.name(scope, column)
-        if not self.chance(computed):
+        if not self.chance(computed) or self.aims():
             return name, column.kind
         template, kind = self.dice.choice(FUNCTIONS[column.kind])
         return template.format(name, self.constant(column.kind)), kind
 
     def counterpart(self, scope, columns, kind, computed=.15):
         """An operand on one of the columns that can be compared with this kind, or else a value."""
-        kinds = (kind,)
-        if self.chance(.25):
+        kinds = ('string', 'loose') if kind in ('string', 'loose') else (kind,)
+        if self.chance(.25) and not self.aims():
             kinds = COMPARABLE[kind] + CONVERTIBLE.get(kind, ()) * self.converts
         column = self.column(columns, kinds) or self.column(columns, COMPARABLE[kind])
         if not column:
@@ -154,19 +164,43 @@ class Conditions:
 
     def link(self, scope, left, right):
         """The condition of a join or a correlated subquery, between two lists of columns."""
-        shared = {column.kind for column in right}
+        shared = {column.kind for column in right if column.is_indexed or not self.aim}
+        shared |= {'string'} if 'loose' in shared else set()
         column = self.chance(.5) and self.column(left, {'int'} & shared) or self.column(left, shared)
         computed = .8 if self.chance(.2) else 0
         first, kind = self.operand(scope, column or self.column(left), computed)
         operands = [first, self.counterpart(scope, right, kind, computed)]
         self.dice.shuffle(operands)
-        operator = '=' if self.chance(.8) else self.dice.choice(OPERATORS)
+        operator = '=' if self.chance(.8) or self.aims() else self.dice.choice(OPERATORS)
         return condition(f'{{}} {operator} {{}}', *operands)
 
     def comparison(self, scope, column):
         sql, kind = self.operand(scope, column)
         operands = [sql, self.value_or_column(scope, kind)]
         return condition(f'{{}} {self.dice.choice(OPERATORS)} {{}}', *operands[::self.choose({1: 4, -1: 1})])
+
+    def lookup(self, scope, columns):
+        """A condition by which an index may find few rows."""
+        column = self.column(columns)
+        template = self.choose({'{} = {}': 5, '{} IN ({}, {})': 2, '{} >= {}': 1})
+        values = (self.value(column.kind) for _ in range(template.count('{}') - 1))
+        return condition(template, self.name(scope, column), *values)
+
+    def by_bytes(self, scope, column):
+        if column.kind != 'string':
+            return self.comparison(scope, column)
+        template = self.dice.choice(['{} = BINARY {}', '{} = {} COLLATE utf8mb4_bin', '{} LIKE BINARY {}'])
+        patterns = ('a%', 'A_', '%b', 'á%') * ('LIKE' in template)
+        value = self.one_of(STORED['string'] + patterns, nulls=0)
+        return condition(template, self.name(scope, column), value)
+
+    def by_generator(self, scope, column):
+        """Compares an expression that may also generate a column."""
+        sources = [other for other in scope.columns if other.name == 'n']
+        if not sources:
+            return self.comparison(scope, column)
+        expression = self.dice.choice(GENERATORS).format(self.name(scope, self.dice.choice(sources)))
+        return condition('{} = {}', expression, self.value('int'))
 
     def null_test(self, scope, column):
         return condition(self.dice.choice(['{} IS NULL', '{} IS NOT NULL']), self.operand(scope, column)[0])
@@ -212,7 +246,8 @@ class Conditions:
     def simple(self, scope, columns=None):
         """A condition without AND, OR or subqueries."""
         make = self.choose({self.comparison: 8, self.null_test: 4, self.in_list: 3, self.between: 2,
-                            self.optional_filter: 3, self.row_comparison: 1})
+                            self.optional_filter: 3, self.row_comparison: 1, self.by_bytes: 2,
+                            self.by_generator: 1.5})
         return make(scope, self.column(columns or self.chance(.08) and scope.visible() or scope.columns))
 
     def exists(self, scope):
@@ -220,8 +255,8 @@ class Conditions:
         query = self.query(scope, correlated=.9, may_combine=not self.for_mysql)
         return condition('NOT ' * self.chance(.35) + 'EXISTS ({})', query.tree)
 
-    def in_subquery(self, scope):
-        wanted = [self.column(scope.columns).kind for _ in range(self.one_or_two())]
+    def in_subquery(self, scope, width=None):
+        wanted = [self.column(scope.columns).kind for _ in range(width or self.one_or_two())]
         query = self.query(scope, wanted, correlated=.25, may_limit=False)
         left = [self.counterpart(scope, scope.columns if self.chance(.95) else [], kind)
                 for kind in query.kinds.values()]
@@ -281,10 +316,12 @@ class Conditions:
             terms = [self.link(scope, scope.columns, outer) for _ in range(self.one_or_two())]
             if self.chance(.1):
                 terms[0] = condition('({} OR {})', terms[0], self.simple(scope))
+        if terms and self.aim and self.chance(.7):
+            terms.append(self.lookup(scope, scope.columns))
         if nullable and self.chance(.5):
             is_null = condition('{} IS NULL', self.name(scope, self.column(nullable)))
             terms.append(is_null if self.chance(.45) else self.simple(scope, nullable))
         if self.chance(wanted / 2 if terms else wanted) or self.tables_left > 1 and self.chance(.3):
             terms += [self.predicate(scope, self.dice.randint(0, 2)) for _ in range(self.one_or_two())]
         self.dice.shuffle(terms)
-        return listing([clause(' WHERE {}', listing(terms, ' AND '))] if terms else [])
+        return where_clause(terms)

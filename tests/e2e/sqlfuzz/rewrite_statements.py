@@ -1,24 +1,18 @@
-"""Queries and writes in the shapes that the planner rewrites, nested and combined.
+"""One seed's tables and views, and queries and writes on them.
 
-SQL determines each result. A LIMIT follows a total order, no expression can fail, and a write's values do not
-depend on which row of a join is found first.
+Half of the statements are free combinations. The others aim at a rule: they start from the shape that it
+matches, and mostly use bare indexed columns, while any detail can still turn them into a near miss. A write's
+values do not depend on which row of a join is found first.
 """
-import collections
 import dataclasses
 import random
 
-from rewrite_conditions import ROUNDS, Column, Conditions, Scope, condition
-from rewrite_tables import COLLATIONS, NAMES, SINK, TABLES, VIEWS, Relation, random_table
-from tree import Node, Step, clause, listing, optional
+from rewrite_conditions import ROUNDS, Scope, condition, where_clause
+from rewrite_queries import Queries, derived, source_node
+from rewrite_tables import COLLATIONS, SINK, TABLES, VIEWS, random_table
+from tree import Step, clause, listing, optional
 
-ALIASES = 'abcfgh'  # each query starts with the first, so that the same ones occur at several levels
-
-# `kinds` maps the names of the result's columns to their kinds.
-Query = collections.namedtuple('Query', 'tree kinds is_sorted', defaults=(False,))
-# A part of a FROM clause. `tables` maps aliases to Relations, and an outer join can make `nullable` NULL.
-Source = collections.namedtuple('Source', 'tree columns star tables nullable', defaults=((),))
-# A select list as pairs of tree and kind, what follows WHERE, and sort keys that identify a row, if known.
-Projection = collections.namedtuple('Projection', 'items tail order', defaults=('', ()))
+AIM = .85
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,27 +22,16 @@ class Statement(Step):
     is_loose: bool = False  # strings in the result may differ within their collation
 
 
-def source_node(template, *children):
-    """The reducer may replace a join by one of its sides."""
-    return Node(template, children, 'expression', 'source')
+def scope_of(source):
+    return Scope(source.columns, source.star)
 
 
-def loosened(kind):
-    """The kind of a value that represents all equal ones."""
-    return 'loose' if kind == 'string' else kind
-
-
-def qualified(column):
-    return f'{column.table}.{column.name}'
-
-
-class Statements(Conditions):
-    """One seed's tables and views, and any number of statements on them."""
-
+class Statements(Queries):
     def __init__(self, seed, for_mysql=False):
         super().__init__(random.Random(seed), for_mysql)
+        self.table_shapes = self.searched_exists, self.probed_in, self.row_in, self.filtered
+        self.join_shapes = self.nested_join, self.mergeable_join, self.joined_groups, self.unmatched
         self.is_strict = self.chance(.5)
-        self.tables, self.views, self.ctes = [], [], []
         collation = self.dice.choice(COLLATIONS)
         mode = 'ONLY_FULL_GROUP_BY' + ',STRICT_TRANS_TABLES' * self.is_strict
         self.settings = f'SET NAMES utf8mb4 COLLATE {collation}', f"SET sql_mode = '{mode}'"
@@ -59,246 +42,106 @@ class Statements(Conditions):
             self.setup += steps
         self.converts, self.has_values = not self.is_strict, False
         for name in VIEWS:
-            self.tables_left = self.dice.randint(1, 2)
+            self.tables_left, self.aim = self.dice.randint(1, 2), self.dice.choice([0, AIM])
             query = self.query(None)
             algorithm = 'ALGORITHM = TEMPTABLE ' * self.chance(.1)
             self.setup.append(Step('setup', clause(f'CREATE {algorithm}VIEW {name} AS {{}}', query.tree)))
-            self.views.append(Relation(name, query.kinds))
+            self.views.append(derived(name, query))
         self.has_values = True
 
-    def some(self, members):
-        return self.dice.sample(members, min(len(members), self.one_or_two()))
+    # Shapes. Each returns a Source and its conditions, given the first table and the aliases that are taken.
 
-    # FROM
+    def nested_join(self, first, taken):
+        right = self.join(self.leaf(None, taken), self.leaf(None, taken), None)
+        if self.chance(.3):
+            right = self.join(right, self.leaf(None, taken), None)
+        return self.join(first, right._replace(tree=source_node('({})', right.tree)), None, 'LEFT JOIN'), []
 
-    def leaf(self, outer, taken, relation=None):
-        """A table, view, common table expression or derived table, with an alias that is not yet taken."""
-        free = [alias for alias in ALIASES if alias not in taken] or [f'a{len(taken)}']
-        alias = free[0] if self.chance(.5) else self.dice.choice(free)
-        shape = self.choose({'table': 6, 'view': 1.2, 'cte': 6 * bool(self.ctes),
-                             'derived': 3 * (self.tables_left > 0)})
-        if shape == 'derived' and not relation:
-            self.tables_left -= .5
-            query = self.query(outer if self.chance(.1) else None, correlated=.5)
-            relation, tree = Relation('', query.kinds), source_node('({}) {}', query.tree, alias)
+    def mergeable_join(self, first, taken):
+        if self.chance(.3):
+            right = self.leaf(None, taken, self.dice.choice(self.views))
         else:
-            relation = relation or self.dice.choice({'view': self.views, 'cte': self.ctes}.get(shape)
-                                                    or self.tables)
-            self.tables_left -= 2 if relation in self.views else 1
-            if relation.name not in taken and self.chance(.15):
-                alias = relation.name
-            tree = source_node(relation.name + f' {alias}' * (alias != relation.name))
-        taken.add(alias)
-        columns = [Column(alias, name, kind) for name, kind in relation.kinds.items()]
-        return Source(tree, columns, columns, {alias: relation})
+            wanted = [self.column(first.columns).kind, None, None]
+            right = self.leaf(None, taken, query=self.select(None, wanted, sorts=.05))
+        return self.join(first, right, None, 'LEFT JOIN'), []
 
-    def join(self, left, right, outer):
-        kind = self.choose({'JOIN': 4, 'LEFT JOIN': 7, 'RIGHT JOIN': 1})
-        columns, star = left.columns + right.columns, left.star + right.star
-        counts = [collections.Counter(column.name for column in side.star) for side in (left, right)]
-        common = [name for name in counts[0] if name in counts[1]]
-        if common and all(count[name] == 1 for name in common for count in counts) and self.chance(.15):
-            is_natural = len(common) < 3 and self.chance(.5)
-            using = common if is_natural else self.some(common)
-            first, second = (right, left) if kind == 'RIGHT JOIN' else (left, right)
-            star = sorted(first.star, key=lambda column: column.name not in using)
-            star += [column for column in second.star if column.name not in using]
-            suffix = '' if is_natural else f' USING ({", ".join(using)})'
-            tree = source_node(f'{{}} {"NATURAL " * is_natural}{kind} {{}}{suffix}', left.tree, right.tree)
-        else:
-            scope = Scope(columns, star, outer)
-            terms = [self.link(scope, left.columns, right.columns)] if self.chance(.95) else []
-            if not terms or self.chance(.3):
-                terms.append(self.simple(scope) if self.chance(.7) else self.predicate(scope, 1))
-            if len(terms) == 2 and self.chance(.15):
-                terms = [condition('({} OR {})', *terms)]
-            tree = source_node(f'{{}} {kind} {{}} ON {{}}', left.tree, right.tree, listing(terms, ' AND '))
-        nullable = [*(left.columns if kind == 'RIGHT JOIN' else left.nullable),
-                    *(right.columns if kind == 'LEFT JOIN' else right.nullable)]
-        return Source(tree, columns, star, left.tables | right.tables, nullable)
+    def groups(self, taken, kind):
+        project = self.choose({self.grouped: 6, self.distinct: 3, self.windowed: 1})
+        return self.leaf(None, taken, query=self.select(None, [kind, None], sorts=.1, project=project))
 
-    def lateral(self, left, outer, taken):
-        alias = f'l{len(taken)}'
-        taken.add(alias)
-        query = self.query(Scope(left.columns, left.star, outer), correlated=1)
-        columns = [Column(alias, name, kind) for name, kind in query.kinds.items()]
-        kind = self.dice.choice(['JOIN', 'LEFT JOIN'])
-        tree = source_node('{} {} LATERAL ({}) {} ON TRUE', left.tree, kind, query.tree, alias)
-        return Source(tree, left.columns + columns, left.star + columns,
-                      left.tables | {alias: Relation('', query.kinds)}, left.nullable)
+    def joined_groups(self, first, taken):
+        source = self.join(first, self.groups(taken, self.column(first.columns).kind), None)
+        return source, [self.lookup(scope_of(source), first.columns)]
 
-    def source(self, outer, first=None, joins=.55):
+    def filtered_groups(self, first, taken):
+        groups = self.groups(taken, 'string')
+        source = self.join(first, groups, None) if self.chance(.4) else groups
+        make = self.choose({self.comparison: 3, self.in_list: 1, self.between: 1})
+        return source, [make(scope_of(source), self.column(groups.columns))]
+
+    def unmatched(self, first, taken):
+        right = self.leaf(None, taken)
+        source = self.join(first, right, None, 'LEFT JOIN')
+        return source, [condition('{} IS NULL', self.name(scope_of(source), self.column(right.columns)))]
+
+    def searched_exists(self, first, _):
+        return first, [self.exists(scope_of(first))]
+
+    def probed_in(self, first, _):
+        scope = scope_of(first)
+        test = self.in_subquery(scope, 1)
+        if self.chance(.3):
+            test = condition('({} OR {})', test, self.simple(scope))
+        return first, [self.lookup(scope, first.columns), test]
+
+    def row_in(self, first, _):
+        """Mostly on columns that are NOT NULL."""
+        def candidates(source):
+            (table,), columns = source.tables.values(), source.columns
+            return self.aims() and [column for column in columns if column.name in table.required] or columns
+
+        inner = self.leaf(None, set(), self.dice.choice(self.tables))
+        outer_scope = scope_of(first)
+        scope = Scope(inner.columns, inner.star, outer_scope)
+        items = self.dice.choices(candidates(inner), k=2)
+        row = [self.counterpart(outer_scope, candidates(first), item.kind) for item in items]
+        return first, [condition('({}, {}) {}IN (SELECT {} FROM {}{})', *row, 'NOT ' * self.chance(.8),
+                                 ', '.join(self.operand(scope, item)[0] for item in items), inner.tree,
+                                 self.where(scope, correlated=.2))]
+
+    def filtered(self, first, _):
+        return first, [self.simple(scope_of(first))]
+
+    def shaped(self, shapes):
+        """Returns a Source and its WHERE clause."""
         taken = set()
-        source = self.leaf(outer, taken, first)
-        while self.tables_left > 0 and self.chance(joins):
-            joins = .35
-            if self.chance(.03):
-                source = self.lateral(source, outer, taken)
-                continue
-            right = self.leaf(outer, taken)
-            if self.tables_left > 0 and self.chance(.25):
-                right = self.join(right, self.leaf(outer, taken), outer)
-                right = right._replace(tree=source_node('({})', right.tree))
-            source = self.join(source, right, outer)
-        return source
-
-    # Select lists. `wanted` has the kind of each item, or None for any.
-
-    def constant_item(self, kind):
-        kind = kind or self.dice.choice(['int', 'int', 'string', 'decimal', 'date'])
-        return self.constant(kind) + ' COLLATE utf8mb4_bin' * (kind == 'binary'), kind
-
-    def item(self, scope, kind):
-        kinds = kind and (('string', 'loose') if kind in ('string', 'loose') else (kind,))
-        column = self.column(scope.columns, kinds)
-        if kind in (None, 'int') and self.chance(.07):
-            if self.tables_left > 0 and self.chance(.3):
-                return self.scalar(scope), 'int'
-            return clause('({})', self.predicate(scope, 1)), 'int'
-        if not column or self.chance(.08):
-            return self.constant_item(kind)
-        sql, result = self.operand(scope, column, .2)
-        return (sql, result) if not kind or result in kinds else (self.name(scope, column), column.kind)
-
-    def plain(self, scope, source, wanted):
-        keys = [Column(alias, name, '') for alias, table in source.tables.items() for name in table.key]
-        is_identified = all(table.key for table in source.tables.values())
-        return Projection([self.item(scope, kind) for kind in wanted],
-                          order=list(map(qualified, keys)) if is_identified else ())
-
-    def windowed(self, scope, source, wanted):
-        items, _, order = self.plain(scope, source, wanted)
-        partition = self.column(scope.columns)
-        if not wanted[0]:
-            items[0] = qualified(partition), partition.kind
-        sort = qualified(self.column(scope.columns))
-        for at in [at for at, kind in enumerate(wanted) if kind in (None, 'int')][-self.one_or_two():]:
-            window = self.choose({f'PARTITION BY {qualified(partition)}': 4, '': 1})
-            calls = [f'COUNT(*) OVER ({window})', f'RANK() OVER ({window} ORDER BY {sort})',
-                     f'COUNT({sort}) OVER ({window} ORDER BY {sort} DESC)']
-            if order:
-                calls.append(f'ROW_NUMBER() OVER ({window} ORDER BY {", ".join(order)})')
-            items[at] = self.dice.choice(calls), 'int'
-        return Projection(items, order=order)
-
-    def grouping_keys(self, scope, source):
-        """Returns the keys, and the columns that depend on them. Grouping by a unique key can be needless."""
-        alias, table = self.dice.choice(list(source.tables.items()))
-        own = [column for column in scope.columns if column.table == alias]
-        if table.key and self.chance(.45):
-            return [column for column in own if column.name in table.key], own
-        if table.near_keys and self.chance(.3):
-            names = self.dice.choice(table.near_keys)
-            return [column for column in own if column.name in names], []
-        return self.some(scope.columns) if self.chance(.88) else [], []
-
-    def grouped(self, scope, source, wanted):
-        keys, dependent = self.grouping_keys(scope, source)
-        rollup = ' WITH ROLLUP' * (bool(keys) and self.chance(.12))
-        usable = [Column('', qualified(column), loosened(column.kind)) for column in keys]
-        aggregates = [Column('', *self.aggregate(scope)) for _ in range(self.choose({0: 2, 1: 3, 2: 1}))]
-        having = Scope(usable + aggregates or [Column('', 'COUNT(*)', 'int')], [])
-        if not rollup:
-            usable += [Column('', qualified(column), column.kind) for column in dependent[:4]]
-        items = []
-        for at, kind in enumerate(wanted):
-            pool = usable[:len(keys)] if at == 0 else aggregates if at == 1 else usable
-            kinds = kind and {kind, loosened(kind)}
-            column = self.column(pool, kinds) or self.column(usable + having.columns, kinds)
-            items.append((column.name, column.kind) if column else self.constant_item(kind))
-        tail = f' GROUP BY {", ".join(map(qualified, keys))}{rollup}' if keys else ''
-        if keys and self.chance(.25):
-            tail = clause('{}{}', tail, optional(' HAVING {}', self.simple(having)))
-        order = [] if rollup else self.some(dependent) * self.chance(.5) + keys
-        return Projection(items, tail, list(map(qualified, order)))
-
-    def names(self, items):
-        """Names for the items. A column often keeps its own, and otherwise can take that of another."""
-        kinds = {}
-        for tree, kind in items:
-            free = [name for name in NAMES[kind] if name not in kinds] or [f'{kind}{len(kinds)}']
-            own = isinstance(tree, str) and tree.rpartition('.')[2]
-            kinds[own if own in free and self.chance(.7) else self.dice.choice(free)] = kind
-        return kinds
-
-    # Queries
-
-    def order_by(self, keys, limits, offsets=True):
-        keys = ', '.join(f'{key}{" DESC" * self.chance(.3)}' for key in keys)
-        limit = f' LIMIT {self.dice.choice([1, 2, 3, 5])}' + ' OFFSET 1' * (offsets and self.chance(.2))
-        return f' ORDER BY {keys}{limit * limits}'
-
-    def sorted_by_all(self, query, limits):
-        """Rows that tie in every column differ at most within their collation."""
-        positions = self.dice.sample(range(1, len(query.kinds) + 1), len(query.kinds))
-        return Query(clause('{}{}', query.tree, self.order_by(positions, limits)),
-                     {name: loosened(kind) for name, kind in query.kinds.items()}, True)
-
-    def select(self, outer, wanted, correlated, sorts, is_top=False):
-        source = self.source(outer)
-        scope = Scope(source.columns, source.star, outer)
-        where = self.where(scope, correlated, source.nullable, .9 if is_top else .4)
-        star = {column.name: column.kind for column in source.star}
-        if not wanted and (is_top or len(star) == len(source.star)) and self.chance(.25 if is_top else .12):
-            if is_top:
-                star = {at: column.kind for at, column in enumerate(source.star)}
-            return Query(clause('SELECT * FROM {}{}', source.tree, where), star)
-        project = self.choose({self.plain: 12, self.grouped: 5, self.windowed: 1.2})
-        items, tail, order = project(scope, source, wanted or [None] * self.dice.randint(2, 4))
-        is_distinct = self.chance(.15)
-        if is_distinct and not wanted and project == self.plain and order and self.chance(.6):
-            kind_of = {qualified(column): column.kind for column in scope.columns}
-            items += [(key, kind_of[key]) for key in order]  # which makes DISTINCT needless
-        kinds = self.names([(tree, loosened(kind) if is_distinct else kind) for tree, kind in items])
-        select_list = listing(clause('{} AS {}', tree, name) for (tree, _), name in zip(items, kinds))
-        query = Query(clause('SELECT {}{} FROM {}{}{}', optional('DISTINCT ') if is_distinct else '',
-                             select_list, source.tree, where, tail), kinds)
-        if not self.chance(sorts):
-            return query
-        limits = self.chance(.75)
-        if order and not is_distinct:
-            return Query(clause('{}{}', query.tree, self.order_by(order, limits)), kinds, True)
-        return self.sorted_by_all(query, limits)
-
-    def compound(self, outer, wanted, correlated, sorts):
-        first = self.select(outer, wanted, correlated, sorts / 2)
-        second = self.select(outer, list(first.kinds.values()), correlated, sorts / 2)
-        operator = self.choose({'UNION ALL': 8, 'UNION': 4, 'EXCEPT': 1, 'INTERSECT': 1})
-        kinds = {name: kind if operator == 'UNION ALL' and other != 'loose' else loosened(kind)
-                 for (name, kind), other in zip(first.kinds.items(), second.kinds.values())}
-        arms = [clause('({})', arm.tree) if arm.is_sorted else arm.tree for arm in (first, second)]
-        query = Query(clause(f'{{}} {operator} {{}}', *arms), kinds)
-        return self.sorted_by_all(query, True) if self.chance(sorts) else query
-
-    def common_table(self):
-        """Defines one for the queries that follow."""
-        name = f'w{len(self.ctes)}'
-        if self.chance(.1):
-            self.ctes.append(Relation(name, {'k': 'int', 'n': 'int'}))
-            return (f'WITH RECURSIVE {name} (k, n) AS '
-                    f'(SELECT 0, 3 UNION ALL SELECT k + 1, n - 1 FROM {name} WHERE k < 3) ')
-        query = self.query(None)
-        self.ctes.append(Relation(name, query.kinds))
-        self.tables_left = max(self.tables_left, 1.5)  # so that it can be used twice
-        columns = f' ({", ".join(query.kinds)})' * self.chance(.2)
-        return optional('WITH {}{} AS ({}) ', name, columns, query.tree)
-
-    def query(self, outer, wanted=None, correlated=0, may_limit=True, may_combine=True, is_top=False):
-        sorts = may_limit * (.25 if is_top else .12)
-        has_cte = self.tables_left > 1 and not self.ctes and self.chance(.15 if is_top else .02)
-        prefix = self.common_table() if has_cte else ''
-        if may_combine and self.tables_left > 0 and self.chance(.05 if is_top else .13):
-            query = self.compound(outer, wanted, correlated, sorts)
-        else:
-            query = self.select(outer, wanted, correlated, sorts, is_top)
-        if has_cte:
-            self.ctes.pop()
-        return query._replace(tree=clause('{}{}', prefix, query.tree))
+        source, terms = self.dice.choice(shapes)(self.leaf(None, taken, self.dice.choice(self.tables)), taken)
+        if self.chance(.3):
+            terms.append(self.predicate(scope_of(source), 1))
+        return source, where_clause(terms)
 
     # Statements
 
+    def common_table_twice(self, wanted):
+        prefix, taken = self.common_table(), set()
+        table = self.ctes[-1]
+        source = self.join(self.leaf(None, taken, table), self.leaf(None, taken, table), None)
+        query = self.select(None, wanted, is_top=True, body=(source, self.where(scope_of(source))))
+        self.ctes.pop()
+        return query._replace(tree=clause('{}{}', prefix, query.tree))
+
+    def top_query(self, wanted=None):
+        if not self.aim:
+            return self.query(None, wanted, is_top=True)
+        if self.chance(.07):
+            return self.common_table_twice(wanted)
+        if self.chance(.1):
+            return self.select(None, wanted, sorts=.9, is_top=True, project=self.regrouped)
+        body = self.shaped([*self.table_shapes, *self.join_shapes, self.filtered_groups])
+        return self.select(None, wanted, sorts=.25, is_top=True, body=body)
+
     def read(self):
-        query = self.query(None, is_top=True)
+        query = self.top_query()
         return Statement('sorted' if query.is_sorted else 'query', query.tree,
                          is_loose='loose' in query.kinds.values())
 
@@ -308,10 +151,9 @@ class Statements(Conditions):
         return f'{alias}.{name} = {value}'
 
     def write_one(self):
-        table = self.dice.choice(self.tables)
-        source = self.source(None, table, joins=0)
-        alias, = source.tables
-        where = self.where(Scope(source.columns, source.star), wanted=1)
+        source, where = self.shaped(self.table_shapes) if self.aim else self.body(
+            None, filtered=1, first=self.dice.choice(self.tables), joins=0)
+        (alias, table), = source.tables.items()
         limit = optional(self.order_by(table.key, True, False)) if table.key and self.chance(.15) else ''
         if self.chance(.5):
             tree = clause('DELETE FROM {}{}{}', source.tree, where, limit)
@@ -321,8 +163,8 @@ class Statements(Conditions):
 
     def write_joined(self):
         self.tables_left = max(self.tables_left, 2)
-        source = self.source(None, self.dice.choice(self.tables), joins=1)
-        where = self.where(Scope(source.columns, source.star), nullable=source.nullable)
+        source, where = self.shaped(self.join_shapes) if self.aim else self.body(
+            None, filtered=.6, first=self.dice.choice(self.tables), joins=1)
         writable = {table.name: (alias, table) for alias, table in source.tables.items() if table.assignable}
         targets = self.some(list(writable.values()))
         if self.chance(.5):
@@ -333,7 +175,7 @@ class Statements(Conditions):
         return Statement('trial', tree, ' '.join(table.name for _, table in targets))
 
     def insert(self):
-        query = self.query(None, ['int', self.dice.choice(['int', 'string'])], is_top=True)
+        query = self.top_query(['int', self.dice.choice(['int', 'string'])])
         return Statement('trial', clause(f'INSERT INTO {SINK} {{}}', query.tree), SINK,
                          is_loose='loose' in query.kinds.values())
 
@@ -341,4 +183,5 @@ class Statements(Conditions):
         make = self.choose({self.read: 16, self.write_one: 2, self.write_joined: 1.5, self.insert: .7})
         self.converts = make == self.read or not self.is_strict
         self.tables_left = self.choose({1: 2, 2: 5, 3: 6, 4: 4, 5: 2})
+        self.aim = self.dice.choice([0, AIM])
         return make()

@@ -10,7 +10,7 @@ from tree import Step, clause, listing, literal
 
 # A `loose` string stands for all that are equal under its collation, as after GROUP BY or DISTINCT. SQL does
 # not say which of them it is, so it is only used in ways that cannot tell them apart.
-NAMES = {'int': ('id', 'k', 'n', 'x', 'y', 'z'), 'unsigned': ('u', 'u2'), 'decimal': ('d', 'd2'),
+NAMES = {'int': ('id', 'k', 'n', 'x', 'y', 'z', 'gen'), 'unsigned': ('u', 'u2'), 'decimal': ('d', 'd2'),
          'string': ('s', 'r', 's2'), 'binary': ('b', 'b2'), 'date': ('day', 'day2'),
          'datetime': ('at', 'at2'), 'enum': ('e', 'e2')}
 NAMES['loose'] = NAMES['string']
@@ -34,14 +34,22 @@ STORED = {
 }
 STORED['loose'] = STORED['string']
 
+GENERATORS = '{} + 1', 'COALESCE({}, 2)'  # of the indexed column `gen`, from `n`
+
 TABLES = 't0', 't1', 't2', 't3'
 VIEWS = 'v0', 'v1', 'v2'
 SINK = 'sink'  # the target of INSERT ... SELECT
 RESET = f'DROP VIEW IF EXISTS {", ".join(VIEWS)}', f'DROP TABLE IF EXISTS {", ".join(TABLES)}, {SINK}'
 
-# `kinds` maps the columns' names to their kinds. `key` identifies a row, or is empty. `near_keys` are unique
-# but for NULLs, or only a part of a key. Assigning an `assignable` column cannot violate a key.
-Relation = collections.namedtuple('Relation', 'name kinds key near_keys assignable', defaults=((), (), ()))
+Relation = collections.namedtuple('Relation', [
+    'name',
+    'kinds',  # of the columns, by name
+    'indexed',  # the first columns of indexes
+    'key',  # the columns that identify a row, if any do
+    'near_keys',  # those that are unique but for NULLs, or only a part of a key
+    'assignable',  # those that are in no unique key
+    'required',  # those that are NOT NULL
+], defaults=((),) * 5)
 
 # The identifying key, its definition, and whether `id` has duplicates or NULLs.
 IDENTITIES = [(('id',), 'PRIMARY KEY (id)', False)] * 5 + [
@@ -50,16 +58,17 @@ IDENTITIES = [(('id',), 'PRIMARY KEY (id)', False)] * 5 + [
 
 
 def secondary_keys(dice, names):
-    """Returns their definitions, and the columns of the unique ones."""
+    """Returns their definitions, their first columns, and the columns of the unique ones."""
     definitions, unique = [], []
-    for number in range(dice.randint(1, 5)):
-        columns = dice.sample(names[1:], dice.choice([1, 1, 1, 2]))
-        parts = [name + '(1)' * (KIND_OF[name] in ('string', 'binary') and dice.random() < .3)
+    keys = [[name] for name in 'ks' if dice.random() < .7]
+    keys += [dice.sample(names[1:], dice.choice([1, 1, 2])) for _ in range(dice.randint(0, 3))]
+    for number, columns in enumerate(keys):
+        parts = [name + '(1)' * (KIND_OF[name] in ('string', 'binary') and dice.random() < .2)
                  for name in columns]
-        is_unique = 'n' not in columns and dice.random() < .2
+        is_unique = 'n' not in columns and dice.random() < .15
         definitions.append(f'{"UNIQUE " * is_unique}KEY i{number} ({", ".join(parts)})')
         unique += [tuple(columns)] * is_unique
-    return definitions, unique
+    return definitions, [columns[0] for columns in keys], unique
 
 
 def random_rows(dice, names, required, ids_repeat):
@@ -85,14 +94,18 @@ def random_table(dice, name, collation):
     required = {*key, *(column for column in names[1:] if dice.random() < .3)}
     columns = [f'{column} {dice.choice(TYPES[KIND_OF[column]])}{" NOT NULL" * (column in required)}'
                for column in names]
-    definitions, unique = secondary_keys(dice, names)
+    definitions, indexed, unique = secondary_keys(dice, names)
+    generated = ['gen'] * (dice.random() < .4)
+    if generated:
+        columns.append(f'gen INT AS ({dice.choice(GENERATORS).format("n")}) STORED')
+        definitions.append('KEY (gen)')
     steps = [clause('CREATE TABLE {} ({}, {}{}) COLLATE {}', name, ', '.join(columns), identity,
                     listing([', ' + definition for definition in definitions], ''), collation)]
     if rows := random_rows(dice, names, required, ids_repeat):
-        steps.append(clause('INSERT IGNORE INTO {} VALUES {}', name, listing(rows)))
+        steps.append(clause('INSERT IGNORE INTO {} ({}) VALUES {}', name, ', '.join(names), listing(rows)))
     if dice.random() < .5:
         steps.append(f'ANALYZE TABLE {name}')
     assignable = [column for column in names[1:] if not any(column in part for part in (key, *unique))]
-    relation = Relation(name, {column: KIND_OF[column] for column in names}, key, (('id',), *unique),
-                        assignable)
+    relation = Relation(name, {column: KIND_OF[column] for column in names + generated},
+                        [key[0] if key else 'id', *indexed], key, (('id',), *unique), assignable, required)
     return relation, [Step('setup', tree) for tree in steps]

@@ -19,9 +19,9 @@ from rewrite_tables import RESET
 from tree import literal, render
 
 # The names in Last_query_rewrites. Each must occur in a run, and no other may.
-RULES = ('fold_constants', 'push_not', 'inner_join', 'anti_join', 'flatten_join', 'merge_derived', 'merge_cte',
-         'push_condition', 'push_join_key', 'exists_to_in', 'correlate_in', 'row_not_in', 'expression_join',
-         'rare_values', 'binary_search', 'generated_column', 'drop_grouping')
+RULES = ('fold_constants', 'push_not', 'inner_join', 'anti_join', 'flatten_join', 'merge_derived',
+         'merge_cte', 'push_condition', 'push_join_key', 'exists_to_in', 'correlate_in', 'row_not_in',
+         'expression_join', 'rare_values', 'binary_search', 'generated_column', 'drop_grouping')
 
 SWITCH = 'drover_rewrites'
 STATEMENTS_PER_SEED = 50
