@@ -1,6 +1,6 @@
 #!/bin/bash
 # Statements in the shapes that the planner rewrites give the same results as on a running MySQL 8.4. MySQL gets
-# about one in 600 of them wrong, so the seeds are fixed, and those statements are listed.
+# about one in 600 of them wrong, so the seeds are fixed, and the statements that differ are listed.
 # Needs: mysqld python3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../lib.sh"
