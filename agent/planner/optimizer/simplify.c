@@ -144,6 +144,22 @@ static bool never_holds(struct emit *m, const struct ast *x)
 	return false;
 }
 
+static bool has_aggregate(const struct ast *x)
+{
+	if (x->kind == AST_CALL && scope_is_aggregate(x))
+		return true;
+	for (x = x->first; x; x = x->next)
+		if (has_aggregate(x))
+			return true;
+	return false;
+}
+
+/* An aggregate in a subquery's condition may be what makes an outer query return one row. */
+static bool is_removable(struct emit *m, const struct ast *alternative)
+{
+	return never_holds(m, alternative) && !(m->scope->outer && has_aggregate(alternative));
+}
+
 /* Removes the alternatives that never hold: `? IS NULL OR a = ?` becomes `a = ?`, which an index
  * can serve. What always holds can stay, since SQLite evaluates it once. */
 static void fold_constants(struct emit *m, struct ast *x)
@@ -151,7 +167,7 @@ static void fold_constants(struct emit *m, struct ast *x)
 	struct ast **at = &x->first;
 
 	for (struct ast *part = *at; part; part = *at) {
-		if (x->word != W_OR || !x->first->next || !never_holds(m, part)) {
+		if (x->word != W_OR || !x->first->next || !is_removable(m, part)) {
 			at = &part->next;
 			continue;
 		}
@@ -294,7 +310,7 @@ static bool can_simplify(struct emit *m, const struct ast *x)
 	if (!is_logic(x))
 		return can_push_not(m, x);
 	for (const struct ast *part = x->first; part; part = part->next)
-		if ((x->word == W_OR && never_holds(m, part)) || can_simplify(m, part))
+		if ((x->word == W_OR && is_removable(m, part)) || can_simplify(m, part))
 			return true;
 	return false;
 }

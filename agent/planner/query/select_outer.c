@@ -49,6 +49,7 @@ struct typed outer_call(struct emit *m, const struct ast *x)
 		return call_resolve(m, x);
 	if (belongs_outside(s, x)) {
 		struct typed t = call_resolve(m, x);
+		m->unrepeatable++; /* it groups a query that has no aggregate in its own clauses */
 		return VALUE(m, t, "(SELECT %)", t);
 	}
 
