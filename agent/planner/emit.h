@@ -103,7 +103,9 @@ struct emit {
 	struct {
 		bool on, writes, may_add_subqueries;
 		unsigned tables_n;
-	} optimizer; /* optimizer/optimizer.h */
+		unsigned merged_n; /* the tables that merging queries of WITH has added */
+		unsigned height;   /* of the statement and the views being resolved, together */
+	} optimizer;		   /* optimizer/optimizer.h */
 	/* For ddl/restate.h. */
 	struct {
 		struct slice sql; /* instead of the client's text */

@@ -273,11 +273,13 @@ const struct term *view_resolve(struct emit *m, const struct catalog *c,
 	m->older = false;
 	m->sql = text;
 	m->views++;
+	m->optimizer.height += query->height + 1;
 	bool right = emit_ok(m);
 	const struct term *term = resolve_in(m, c, view, query, names_of(m, view), ret_columns);
 	if (right && m->rc == ERR_REFUSED &&
 	    (m->e->detail.number == 1054 || m->e->detail.number == 1356))
 		refuse_view(m, c, view);
+	m->optimizer.height -= query->height + 1;
 	m->views--;
 	m->sql = sql;
 	m->modes = modes;

@@ -15,6 +15,8 @@
 #include "agent/planner/query/select.h"
 
 #define PARTS_MAX 8 /* of each kind */
+/* For all merged queries of WITH together: half of the tables that SQLite can join. */
+#define MERGED_TABLES_MAX 32
 
 struct side {
 	struct block *b;
@@ -36,14 +38,37 @@ static bool can_merge(const struct block *b)
 	       !ast_find(b->x, AST_WITH);
 }
 
+/* Counts the tables of a source, as if SQLite merged all its queries, until they are too many. */
+static void count_tables(const struct source *s, unsigned *n)
+{
+	const struct select *query = s->table ? s->table->select : NULL;
+	const struct block *inner = query ? query->scope.block : NULL;
+
+	if (*n > MERGED_TABLES_MAX)
+		return;
+	if (!s->table) {
+		count_tables(s->left, n);
+		count_tables(s->right, n);
+	} else if (inner && inner->from) {
+		count_tables(inner->from, n);
+	} else {
+		++*n;
+	}
+}
+
 /* SQLite stores the rows of a query of WITH that is used twice, and then has no index on them. */
-const char *rule_merge_cte(struct emit *m, const struct scope_cte *c)
+const char *rule_merge_cte(struct emit *m, const struct scope_cte *c, unsigned uses)
 {
 	const struct select *s = c->columns.select;
+	unsigned tables_n = 0;
 
 	if (!c->shared || c->recursive || !s || !m->optimizer.may_add_subqueries ||
 	    !can_merge(s->scope.block))
 		return "";
+	count_tables(s->scope.block->from, &tables_n);
+	if (tables_n * uses > MERGED_TABLES_MAX - m->optimizer.merged_n)
+		return "";
+	m->optimizer.merged_n += tables_n * uses;
 	optimizer_note(m, RULE_MERGE_CTE);
 	return "NOT MATERIALIZED ";
 }

@@ -4,6 +4,7 @@
 
 /* Rules add up to two levels of subqueries, and SQLite's parser has a small stack. */
 #define HEIGHT_MAX 24
+#define HEIGHT_WITH_VIEWS_MAX 32
 
 void optimizer_begin(struct emit *m, const struct ast *statement)
 {
@@ -16,6 +17,7 @@ void optimizer_begin(struct emit *m, const struct ast *statement)
 		x && (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE);
 	m->optimizer.on = m->c->session->variables->rewrites && x && (writes || ast_is_query(x));
 	m->optimizer.writes = writes;
+	m->optimizer.height = x ? x->height : 0;
 	m->optimizer.may_add_subqueries =
 		m->optimizer.on && !writes && x->height <= HEIGHT_MAX && !ast_has(x, AST_LOCK);
 }
@@ -49,7 +51,7 @@ void optimizer_run(struct block *b, bool repeatable)
 	rule_row_not_in(b);
 	rule_binary_search(b);
 	rule_generated_column(b);
-	if (m->optimizer.may_add_subqueries) {
+	if (m->optimizer.may_add_subqueries && m->optimizer.height <= HEIGHT_WITH_VIEWS_MAX) {
 		rule_drop_grouping(b);
 		rule_exists_to_in(b);
 		rule_rare_values(b);

@@ -72,7 +72,7 @@ void rule_anti_join(struct block *b);
 /* flatten.c */
 void rule_flatten_join(struct block *b);
 /* Returns what precedes the query in the WITH clause. */
-const char *rule_merge_cte(struct emit *m, const struct scope_cte *c);
+const char *rule_merge_cte(struct emit *m, const struct scope_cte *c, unsigned uses);
 /* pushdown.c */
 void rule_push_condition(struct block *b);
 void rule_push_join_key(struct block *b);

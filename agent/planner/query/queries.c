@@ -100,10 +100,11 @@ static const struct term *with_clause(struct emit *m, const struct ast *whole, b
 			queries_resolve_apart(m, c->query, c->names, m->scope, true, &c->columns);
 		c->repeatable = block_had_no_effects(m, effects) && !m->scope;
 		emit_spend(m, whole->n / 8);
-		c->shared = materialized || queries_uses(whole, c->name) > 1;
+		unsigned uses = queries_uses(whole, c->name);
+		c->shared = materialized || uses > 1;
 		term_add(m, list,
 			 TERM(m, "% AS %(%)", term_name(m, c->as),
-			      materialized ? "MATERIALIZED " : rule_merge_cte(m, c), query));
+			      materialized ? "MATERIALIZED " : rule_merge_cte(m, c, uses), query));
 		c->ready = true;
 		m->ctes = c;
 	}
