@@ -211,20 +211,6 @@ static bool unhide(struct block *sub, const struct source *s, const struct scope
 	return true;
 }
 
-/* An UPDATE or DELETE would see its own changes in a subquery that runs for each row. */
-static bool may_see_changes(const struct block *b, const struct block *sub)
-{
-	if (!b->m->optimizer.writes)
-		return false;
-	if (b->scope->outer || sub->subqueries)
-		return true;
-	for (const struct scope_table *read = sub->scope->tables; read; read = read->next)
-		for (const struct scope_table *t = b->scope->tables; t; t = t->next)
-			if (!block_is_base(read) || !block_is_base(t) || read->stored == t->stored)
-				return true;
-	return false;
-}
-
 static void correlate_all(struct block *b, struct restriction few);
 
 /* The subquery of `a IN (SELECT k …)` needs only a row with k = a. For NOT IN, a row with NULL is
@@ -245,7 +231,7 @@ static void correlate(struct block *b, const struct ast *x, struct restriction f
 	    scope_column(m, b->scope, x->first, &table) != outer.column)
 		return;
 	bool negated = x->flags & AST_F_NOT;
-	if ((negated && !(outer.column->flags & MY_NOT_NULL)) || may_see_changes(b, sub) ||
+	if ((negated && !(outer.column->flags & MY_NOT_NULL)) ||
 	    (!few.unique && restriction_of(sub).any) || !unhide(sub, sub->from, outer.table))
 		return;
 
@@ -288,10 +274,12 @@ static void correlate_all(struct block *b, struct restriction few)
 			correlate_within(b, c->x, few);
 }
 
-/* If a key finds few outer rows, each looks for its own partner, and the subquery is not listed. */
+/* If a key finds few outer rows, each looks for its own partner, and the subquery is not listed.
+ * A write must lock the rows that its subqueries read, and the store does not do that for a
+ * correlated one in WHERE. */
 void rule_correlate_in(struct block *b)
 {
-	if (b->subqueries)
+	if (b->subqueries && !b->m->optimizer.writes)
 		correlate_all(b, restriction_of(b));
 }
 
