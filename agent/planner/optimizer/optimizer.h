@@ -6,7 +6,8 @@
  *
  * Invariants:
  *   - No rule changes the rows of its block, except for their order where none was asked for.
- *     Errors, warnings and the description of the result are those of the statement as written.
+ *     The description of the result, and the errors and warnings of planning, are those of the
+ *     statement as written. Those that a row's values cause depend on the order of evaluation.
  *   - A rule that pushes a condition into a subquery changes only rows that its one user discards.
  *   - Only a conjunct that is `repeatable` is copied or moved.
  *   - In a write or a locking read, no rule adds a subquery, whose rows the store would lock.
