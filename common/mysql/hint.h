@@ -20,7 +20,8 @@
  * is that column's quoted name. */
 #define HINT_DENSE "/*?dense "
 /* Encloses SQL to omit if the candidate indexes of a SELECT find fewer rows than the table has. The
- * argument is that SELECT's number (see HINT_KEY). */
+ * arguments are that SELECT's number (see HINT_KEY), and optionally a mask of the indexes that
+ * count. Releases before 0.5.0 ignore the mask. */
 #define HINT_FEW "/*?few "
 /* Like HINT_FEW, but omitted if each index finds many rows relative to that SELECT's LIMIT. */
 #define HINT_MANY "/*?many "

@@ -2,10 +2,14 @@
 
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/operator.h"
 #include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
+#include "common/mysql/moment.h"
+
+#define EXACT_DIGITS 15 /* of a double */
 
 /* --- building --- */
 
@@ -177,11 +181,42 @@ const struct term *block_set_where(struct emit *m, struct block *b, const struct
 	return b->where_clause = term_slot(m, clause, 0);
 }
 
+static void rewind_to_where(struct scope *scope)
+{
+	scope->hints = NULL;
+	scope->items_n = 0;
+	scope->grouped = NULL;
+	scope->clause = CLAUSE_WHERE;
+}
+
+struct entered block_enter(struct block *b)
+{
+	struct entered before = {b->m->scope, *b->scope};
+
+	rewind_to_where(b->scope);
+	b->m->scope = b->scope;
+	return before;
+}
+
+void block_leave(struct block *b, struct entered before)
+{
+	*b->scope = before.own;
+	b->m->scope = before.current;
+}
+
 /* --- looking --- */
 
 uint64_t block_tables(const struct source *s)
 {
 	return s->table ? s->table->bit : block_tables(s->left) | block_tables(s->right);
+}
+
+uint64_t block_optional_tables(const struct source *s)
+{
+	if (s->table)
+		return 0;
+	return block_optional_tables(s->left) |
+	       (s->kind == SOURCE_LEFT ? block_tables(s->right) : block_optional_tables(s->right));
 }
 
 void block_collect(const struct conjunct *list, struct conjuncts *to)
@@ -215,18 +250,51 @@ struct select block_as_select(const struct block *b)
 	struct select s = b->select ? *b->select : (struct select){.m = b->m, .x = b->x};
 
 	s.scope = *b->scope;
-	s.scope.hints = NULL;
-	s.scope.items_n = 0;
-	s.scope.grouped = NULL;
-	s.scope.clause = CLAUSE_WHERE;
+	rewind_to_where(&s.scope);
 	return s;
 }
 
-void block_bounds(const struct block *b, struct bounds *ret)
+struct scope block_scope_of(const struct conjunct *c)
+{
+	struct scope scope = *c->scope;
+
+	rewind_to_where(&scope);
+	return scope;
+}
+
+void block_bounds(const struct block *b, const struct conjuncts *all, struct bounds *ret)
 {
 	struct select s = block_as_select(b);
 
-	bounds_find(&s, ast_find(b->x, AST_WHERE), ret);
+	for (ret->n = 0; ret->n < all->n && ret->n < BOUNDS_MAX; ret->n++) {
+		const struct conjunct *c = all->of[ret->n];
+		ret->of[ret->n] = (struct bound){0};
+		if (!c->x || !c->repeatable)
+			continue;
+		s.scope = block_scope_of(c);
+		ret->of[ret->n] = bounds_of(&s, c->x);
+	}
+	ret->more = all->n > BOUNDS_MAX;
+}
+
+int64_t block_rows_read(const struct block *b)
+{
+	struct conjuncts filters;
+	struct bounds bounds;
+
+	if (!b->select || !ast_find(b->x, AST_LIMIT))
+		return 0;
+	struct select s = block_as_select(b);
+	block_filters(b, &filters);
+	block_bounds(b, &filters, &bounds);
+	return hint_rows_read(&s, &bounds);
+}
+
+struct block *block_of_table(const struct scope_table *t)
+{
+	struct block *inner = t->select && !t->shared ? t->select->scope.block : NULL;
+
+	return inner && inner->from && inner->where_clause && inner->repeatable ? inner : NULL;
 }
 
 struct block *block_of_subquery(const struct block *b, const struct ast *query)
@@ -261,6 +329,33 @@ struct base block_group_key(const struct block *b, const struct ast *by)
 
 	s.scope.grouped = b->x;
 	return bounds_base(&s, rollup_key(&s.scope, by));
+}
+
+static bool is_short_number(struct slice text)
+{
+	for (size_t i = 0; i < text.n; i++)
+		if (text.p[i] < '0' || text.p[i] > '9')
+			return false;
+	return text.n > 0 && text.n <= EXACT_DIGITS;
+}
+
+bool block_is_ordinary(const struct emit *m, struct my_type column, const struct ast *x)
+{
+	struct moment read;
+
+	if (x->kind == AST_LIST) {
+		for (x = x->first; x && block_is_ordinary(m, column, x);)
+			x = x->next;
+		return !x;
+	}
+	if (x->kind == AST_PARAM)
+		return lift_is(x) || (!m->strict && !my_type_moment(column));
+	if (my_type_number(column))
+		return x->kind == AST_INTEGER || x->kind == AST_DECIMAL ||
+		       (x->kind == AST_TEXT && is_short_number(x->text));
+	if (my_type_moment(column))
+		return x->kind == AST_TEXT && moment_read(x->text, &read) && read.day && read.month;
+	return x->kind == AST_TEXT;
 }
 
 bool block_are_alike(struct base a, struct base b)
@@ -315,6 +410,22 @@ struct base block_seeks(const struct conjunct *c, const struct scope_table *t, u
 
 /* --- changing --- */
 
+const struct term *block_compare(struct emit *m, const struct ast *a, enum word word,
+				 const struct ast *b)
+{
+	struct ast *x = emit_memory(m, 3 * sizeof *x);
+
+	if (!x)
+		return NULL;
+	x[0] = (struct ast){
+		.kind = AST_OP, .word = word, .height = 2, .at = a->at, .n = a->n, .first = &x[1]};
+	x[1] = *a;
+	x[1].next = &x[2];
+	x[2] = *b;
+	x[2].next = NULL;
+	return resolve_truth(m, x).term;
+}
+
 const struct term *block_key(struct emit *m, struct base c)
 {
 	return collate_sorted(m, resolve_column(m, c.table, c.column)).term;
@@ -365,8 +476,10 @@ void block_append(struct emit *m, struct conjunct **list, const struct term *con
 
 void block_restrict(struct block *b, const struct term *condition)
 {
-	b->test = b->test ? TERM(b->m, "% AND %", b->test, condition) : condition;
-	term_fill(b->where_clause, TERM(b->m, " WHERE %", b->test));
+	if (condition)
+		b->test = b->test ? TERM(b->m, "% AND %", b->test, condition) : condition;
+	if (b->test)
+		term_fill(b->where_clause, TERM(b->m, " WHERE %%", b->test, b->probe));
 }
 
 void block_print_from(struct block *b)

@@ -28,6 +28,7 @@ struct conjunct {
 	/* If it is `a = b`, and their values are equal exactly when their index keys are. These are
 	 * columns of base tables, possibly seen through a view or derived table. */
 	struct base link[2];
+	bool has_search, was_pushed; /* rule_rare_values() and rule_push_condition() have used it */
 };
 
 struct conjuncts {
@@ -60,10 +61,16 @@ struct block {
 	struct conjunct *where;
 	uint64_t outer_tables; /* all that were resolved before its own */
 	bool repeatable;       /* as for a conjunct, of all its clauses */
-	bool is_correlated_in; /* by rule_correlate_in() */
 	/* Slots with " FROM …", " WHERE …" and " GROUP BY …", each of which may be empty. */
 	struct term *from_clause, *where_clause, *group_clause;
 	const struct term *test;	 /* the condition in where_clause */
+	const struct term *probe;	 /* what rule_correlate_in() has put after it; or NULL */
+	const struct searches *searches; /* searches.h; NULL: not known yet */
+	struct {
+		unsigned query, keys_n;
+		uint32_t own_keys;
+		int64_t rows;
+	} race;
 	struct block *subqueries, *next; /* those directly within its conditions and items */
 };
 
@@ -95,11 +102,30 @@ bool block_had_no_effects(struct emit *m, struct effects before);
 
 /* --- for the rules --- */
 
+/* Makes the block's scope the current one, as it is in WHERE, until block_leave(). */
+struct entered {
+	const struct scope *current;
+	struct scope own;
+};
+struct entered block_enter(struct block *b);
+void block_leave(struct block *b, struct entered before);
+
 uint64_t block_tables(const struct source *s);
+uint64_t block_optional_tables(const struct source *s); /* that may have a row of NULLs */
 /* The conjuncts that hold for all of the block's rows: those of WHERE and of its inner joins. */
 void block_filters(const struct block *b, struct conjuncts *ret);
 void block_collect(const struct conjunct *list, struct conjuncts *to);
-void block_bounds(const struct block *b, struct bounds *ret);
+/* The i-th bound is that of the i-th conjunct. */
+void block_bounds(const struct block *b, const struct conjuncts *all, struct bounds *ret);
+/* The rows after which the query can stop, since it has a LIMIT and need not sort; or 0. */
+int64_t block_rows_read(const struct block *b);
+/* A scope in which the conjunct's parts can be resolved again. */
+struct scope block_scope_of(const struct conjunct *c);
+/* The block of a view or derived table that has no other user, and is repeatable; or NULL. */
+struct block *block_of_table(const struct scope_table *t);
+/* Is the value, or each of a list, compared with a column in the same way by every operator and
+ * through a view? Others may be rejected by some operators only, such as an invalid date. */
+bool block_is_ordinary(const struct emit *m, struct my_type column, const struct ast *value);
 /* What bounds.h and hint.h need to know of the block. */
 struct select block_as_select(const struct block *b);
 /* The block of a subquery, if it is a single SELECT with a FROM that the rules know; or NULL. */
@@ -116,6 +142,9 @@ bool block_is_base(const struct scope_table *t);
 /* If the conjunct equates an indexed column of `t` with one of the tables `known`, returns it. */
 struct base block_seeks(const struct conjunct *c, const struct scope_table *t, uint64_t known);
 
+/* Resolves `a OP b` in the current scope. */
+const struct term *block_compare(struct emit *m, const struct ast *a, enum word word,
+				 const struct ast *b);
 /* A column with the collation of its index. */
 const struct term *block_key(struct emit *m, struct base c);
 const struct term *block_rowid(struct emit *m, const struct scope_table *t);

@@ -3,32 +3,11 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/optimizer/optimizer.h"
-#include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/rules/hidden.h"
 #include "common/mysql/number.h"
 
 #include <string.h>
-
-#define RARE_VALUES_MAX 8 /* of a NOT IN */
-#define RARELY "likelihood(%,1e-4)"
-
-/* Resolves `a OP b` in the current scope. */
-static const struct term *comparison(struct emit *m, const struct ast *a, enum word word,
-				     const struct ast *b)
-{
-	struct ast *x = emit_memory(m, 3 * sizeof *x);
-
-	if (!x)
-		return NULL;
-	x[0] = (struct ast){
-		.kind = AST_OP, .word = word, .height = 2, .at = a->at, .n = a->n, .first = &x[1]};
-	x[1] = *a;
-	x[1].next = &x[2];
-	x[2] = *b;
-	x[2].next = NULL;
-	return resolve_truth(m, x).term;
-}
 
 /* The indexed column of one of the block's own base tables that `x` names. */
 static struct base indexed_column(const struct block *b, const struct ast *x)
@@ -37,95 +16,6 @@ static struct base indexed_column(const struct block *b, const struct ast *x)
 	struct base c = bounds_base(&s, x);
 
 	return bounds_sorts(c) && block_is_indexed(c) ? c : (struct base){0};
-}
-
-static bool has_searched_key(const struct block *b)
-{
-	struct bounds bounds;
-
-	block_bounds(b, &bounds);
-	for (uint32_t i = 0; i < bounds.n; i++)
-		if (block_is_indexed(bounds.of[i].on))
-			return true;
-	return false;
-}
-
-/* --- <>, NOT IN, IS NOT NULL --- */
-
-static bool is_of_type(struct my_type column, const struct ast *x)
-{
-	return x->kind == AST_PARAM || x->kind == (my_type_text(column) ? AST_TEXT : AST_INTEGER);
-}
-
-static void add_if_rare(struct block *b, struct base c, const struct term *ranges)
-{
-	struct select s = block_as_select(b);
-	const struct term *condition = bounds_apply(&s) ? hint_if_rare(&s, c, ranges) : NULL;
-
-	if (!condition)
-		return;
-	block_restrict(b, condition);
-	optimizer_note(b->m, RULE_RARE_VALUES);
-}
-
-static const struct ast *call_of_list(struct emit *m, const char *name, const struct ast *values)
-{
-	struct ast *x = emit_memory(m, sizeof *x);
-
-	if (!x)
-		return values;
-	*x = (struct ast){.kind = AST_CALL,
-			  .height = 1,
-			  .at = values->at,
-			  .text = slice_str(name),
-			  .first = (struct ast *)values};
-	return x;
-}
-
-/* The ranges leave out two of the values, and nothing else. That holds even if LEAST and GREATEST
- * use another collation than the column. */
-static void search_beside(struct block *b, struct base c, const struct ast *column,
-			  const struct ast *values)
-{
-	struct emit *m = b->m;
-	unsigned n = 0;
-
-	if (!(my_type_whole(c.column->type) || my_type_text(c.column->type)) || block_is_unique(c))
-		return;
-	for (const struct ast *x = values; x; x = x->next)
-		if (++n > RARE_VALUES_MAX || !is_of_type(c.column->type, x))
-			return;
-
-	const struct ast *least = n > 1 ? call_of_list(m, "LEAST", values) : values;
-	const struct ast *most = n > 1 ? call_of_list(m, "GREATEST", values) : values;
-	const struct term *between =
-		n > 1 ? TERM(m, " OR " RARELY " AND " RARELY, comparison(m, column, S_GT, least),
-			     comparison(m, column, S_LT, most))
-		      : NULL;
-	add_if_rare(b, c,
-		    TERM(m, "(" RARELY " OR " RARELY "%)", comparison(m, column, S_LT, least),
-			 comparison(m, column, S_GT, most), between));
-}
-
-/* `a <> 5` implies two ranges, and NOT IN three. They are used if no other key
- * is, and the store counts few rows in them, as it does for IS NOT NULL. */
-void rule_rare_values(struct block *b)
-{
-	for (const struct conjunct *c = b->scope->outer ? NULL : b->where; c; c = c->next) {
-		const struct ast *x = c->x, *value = x && x->kind == AST_OP ? x->first->next : NULL;
-		if (!value || !c->repeatable || !(x->word == S_NE || x->flags & AST_F_NOT))
-			continue;
-		struct base column = indexed_column(b, x->first);
-		if (!column.column || has_searched_key(b))
-			continue;
-		if (x->word == S_NE || (x->word == W_IN && value->kind == AST_LIST))
-			search_beside(b, column, x->first, x->word == S_NE ? value : value->first);
-		else if (x->word == W_IS && value->kind == AST_NULL &&
-			 !(column.column->column->flags & MY_NOT_NULL))
-			add_if_rare(b, column,
-				    TERM(b->m, "likelihood(% IS NOT NULL,1e-4)",
-					 scope_term(b->m, column.table, column.column)));
-	}
 }
 
 /* --- comparisons of bytes --- */
@@ -172,7 +62,7 @@ void rule_binary_search(struct block *b)
 		if (!column.column || !collate_by_weights(column.column->type) ||
 		    collate_charset(column.column->type) || !(literal = prefix_pattern(m, literal)))
 			continue;
-		block_restrict(b, comparison(m, x->first, W_LIKE, literal));
+		block_restrict(b, block_compare(m, x->first, W_LIKE, literal));
 		optimizer_note(m, RULE_BINARY_SEARCH);
 	}
 }
@@ -193,14 +83,6 @@ static struct base generated_by(const struct block *b, const struct ast *x, uint
 				return c;
 		}
 	return (struct base){0};
-}
-
-static uint64_t optional_tables(const struct source *s)
-{
-	if (s->table)
-		return 0;
-	return optional_tables(s->left) |
-	       (s->kind == SOURCE_LEFT ? block_tables(s->right) : optional_tables(s->right));
 }
 
 static bool fits(struct my_type type, struct slice digits)
@@ -225,12 +107,12 @@ void rule_generated_column(struct block *b)
 		    x->first->kind == AST_COLUMN || x->first->next->kind != AST_INTEGER ||
 		    !c->repeatable)
 			continue;
-		struct base column = generated_by(b, x->first, optional_tables(b->from));
+		struct base column = generated_by(b, x->first, block_optional_tables(b->from));
 		if (!column.column || !fits(column.column->type, x->first->next->text) ||
 		    !my_type_whole(resolve(m, x->first).type))
 			continue;
 		const struct ast *name = scope_column_node(m, column.table, column.column, x);
-		block_restrict(b, name ? comparison(m, name, S_EQ, x->first->next) : NULL);
+		block_restrict(b, name ? block_compare(m, name, S_EQ, x->first->next) : NULL);
 		optimizer_note(m, RULE_GENERATED_COLUMN);
 	}
 }

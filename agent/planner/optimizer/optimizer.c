@@ -36,33 +36,25 @@ void optimizer_run(struct block *b, bool repeatable)
 		return;
 
 	struct emit *m = b->m;
-	const struct scope *scope = m->scope;
-	struct scope *own = b->scope, before = *own;
+	struct entered entered = block_enter(b);
 
 	b->repeatable = repeatable;
-	/* What the rules resolve belongs to WHERE, although the later clauses have had their turn.
-	 */
-	own->clause = CLAUSE_WHERE;
-	own->items_n = 0;
-	own->grouped = NULL;
-	m->scope = own;
 	rule_inner_join(b);
-	rule_correlate_in(b);
 	rule_row_not_in(b);
 	rule_binary_search(b);
 	rule_generated_column(b);
 	if (m->optimizer.may_add_subqueries && m->optimizer.height <= HEIGHT_WITH_VIEWS_MAX) {
 		rule_drop_grouping(b);
-		rule_exists_to_in(b);
-		rule_rare_values(b);
 		rule_push_condition(b);
 		rule_push_join_key(b);
+		rule_rare_values(b);
+		rule_exists_to_in(b);
+		rule_correlate_in(b);
 		rule_expression_join(b);
 		rule_anti_join(b);
 		rule_flatten_join(b);
 	}
-	m->scope = scope;
-	*own = before;
+	block_leave(b, entered);
 }
 
 const struct term *optimizer_run_change(struct emit *m, struct block *b, const struct term *test,

@@ -77,13 +77,14 @@ const char *rule_merge_cte(struct emit *m, const struct scope_cte *c, unsigned u
 /* pushdown.c */
 void rule_push_condition(struct block *b);
 void rule_push_join_key(struct block *b);
+/* searches.c */
+void rule_rare_values(struct block *b);
 /* subqueries.c */
 void rule_exists_to_in(struct block *b);
 void rule_correlate_in(struct block *b);
 void rule_row_not_in(struct block *b);
 /* implied.c */
 void rule_expression_join(struct block *b);
-void rule_rare_values(struct block *b);
 void rule_binary_search(struct block *b);
 void rule_generated_column(struct block *b);
 /* grouping.c */

@@ -52,7 +52,12 @@ static uint64_t rejected(struct emit *m, const struct scope *scope, const struct
 	if (x->word == W_IS)
 		return negated == (x->first->next->kind == AST_NULL) ? nulling(m, scope, x->first)
 								     : 0;
-	return nulling(m, scope, x->word == W_IN && !negated ? x->first : x);
+	if (x->word != W_IN || negated)
+		return nulling(m, scope, x);
+	uint64_t tables = nulling(m, scope, x->first);
+	for (x = x->first->kind == AST_ROW ? x->first->first : NULL; x; x = x->next)
+		tables |= nulling(m, scope, x);
+	return tables;
 }
 
 static uint64_t rejected_by(struct emit *m, const struct conjunct *c)

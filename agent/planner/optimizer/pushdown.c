@@ -1,7 +1,8 @@
-/* Rules that keep a view or derived table with GROUP BY or DISTINCT from computing rows that its
- * user discards. They restrict one of its keys, and so remove whole groups and change no other.
+/* Rules that keep a view or derived table from computing rows that its user discards. They restrict
+ * one of its base columns. With GROUP BY that must be a key, so that whole groups are removed and
+ * no other changes.
  *
- * That is not valid below LIMIT, a window function or ROLLUP, whose results depend on other groups.
+ * That is not valid below LIMIT, a window function or ROLLUP, whose results depend on other rows.
  */
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/optimizer/optimizer.h"
@@ -15,16 +16,14 @@ struct target {
 
 typedef void pusher(const struct target *t);
 
-static struct block *grouping_block(const struct scope_table *t)
+static struct block *receiving_block(const struct scope_table *t)
 {
-	struct block *inner = t->select && !t->shared ? t->select->scope.block : NULL;
+	struct block *inner = block_of_table(t);
 
-	if (!inner || !inner->from || !inner->where_clause || !inner->repeatable ||
-	    ast_find(inner->x, AST_LIMIT) || select_has_window(ast_find(inner->x, AST_ITEMS)))
+	if (!inner || ast_find(inner->x, AST_LIMIT) ||
+	    select_has_window(ast_find(inner->x, AST_ITEMS)))
 		return NULL;
-	if (ast_find(inner->x, AST_GROUP))
-		return inner;
-	return inner->x->flags & AST_F_DISTINCT && !select_is_grouped(inner->x) ? inner : NULL;
+	return ast_find(inner->x, AST_GROUP) || !select_is_grouped(inner->x) ? inner : NULL;
 }
 
 static bool is_group_key(const struct block *inner, struct base c)
@@ -37,21 +36,25 @@ static bool is_group_key(const struct block *inner, struct base c)
 	return !group;
 }
 
-/* The indexed key that `x` names as a column of the target; .column is NULL if it is none. */
-static struct base key_named(const struct target *t, const struct scope *scope, const struct ast *x,
-			     const struct scope_column **ret_column)
+/* The item that `x` names as a column of the target, if it can be restricted; or NULL. */
+static const struct ast *item_named(const struct target *t, const struct scope *scope,
+				    const struct ast *x, struct base *ret_origin)
 {
 	const struct scope_table *table = NULL;
+	const struct scope_column *c =
+		x->kind == AST_COLUMN ? scope_column(t->b->m, scope, x, &table) : NULL;
 
-	*ret_column = x->kind == AST_COLUMN ? scope_column(t->b->m, scope, x, &table) : NULL;
-	if (!*ret_column || table != t->table)
-		return (struct base){0};
+	if (!c || table != t->table)
+		return NULL;
 
-	struct select *s = t->inner->select;
-	struct base c = bounds_base(s, s->items[*ret_column - table->columns].x);
-	return block_are_alike(c, c) && block_is_indexed(c) && is_group_key(t->inner, c)
-		       ? c
-		       : (struct base){0};
+	const struct ast *item = t->inner->select->items[c - table->columns].x;
+	struct select s = block_as_select(t->inner);
+	*ret_origin = block_column(s.m, &s.scope, item);
+	return ret_origin->column && ret_origin->table->bit & ~t->inner->outer_tables &&
+			       block_are_alike(*ret_origin, *ret_origin) &&
+			       is_group_key(t->inner, *ret_origin)
+		       ? item
+		       : NULL;
 }
 
 static void push_into(struct block *b, const struct source *s, const struct source *join,
@@ -64,7 +67,7 @@ static void push_into(struct block *b, const struct source *s, const struct sour
 		return;
 	}
 
-	struct target t = {.b = b, .inner = grouping_block(s->table), .table = s->table};
+	struct target t = {.b = b, .inner = receiving_block(s->table), .table = s->table};
 	if (!t.inner)
 		return;
 	/* WHERE may want the row of NULLs that a missing group leaves in a LEFT JOIN. */
@@ -77,39 +80,86 @@ static void push_into(struct block *b, const struct source *s, const struct sour
 
 /* --- conditions --- */
 
-/* Is it compared by the key's own collation? Otherwise it could tell the rows of a group apart. */
-static bool are_strings(const struct ast *x)
+static bool is_operator(const struct ast *x, struct base c, bool groups)
 {
-	for (; x; x = x->next)
-		if (x->kind == AST_LIST ? !are_strings(x->first)
-					: x->kind != AST_TEXT && x->kind != AST_PARAM)
-			return false;
-	return true;
+	if (x->word == W_IS) /* in WHERE, a base column's 0000-00-00 would match too */
+		return x->first->next->kind == AST_NULL &&
+		       (x->flags & AST_F_NOT || !my_type_moment(c.column->type));
+	/* Unlike =, LIKE can tell apart the strings of one group. */
+	return (compare_sign(x->word) || x->word == W_IN || x->word == W_BETWEEN ||
+		(x->word == W_LIKE && !groups && my_type_text(c.column->type)));
+}
+
+struct translation {
+	const struct target *t;
+	const struct scope *scope; /* of the condition */
+	bool indexed;		   /* some column is */
+};
+
+/* A copy of the condition with the target's items in the place of its columns; or NULL. */
+static struct ast *translate(struct translation *to, const struct ast *x)
+{
+	struct emit *m = to->t->b->m;
+	struct ast *copy =
+		x->kind == AST_OP && x->first->next ? emit_memory(m, 2 * sizeof *copy) : NULL;
+	struct base c;
+
+	if (!copy)
+		return NULL;
+	*copy = *x;
+	copy->next = NULL;
+	if (x->word == W_AND || x->word == W_OR) {
+		struct ast **at = &copy->first;
+		for (x = x->first; x && (*at = translate(to, x)); x = x->next)
+			at = &(*at)->next;
+		return x ? NULL : copy;
+	}
+
+	const struct ast *item = item_named(to->t, to->scope, x->first, &c);
+	if (!item || !is_operator(x, c, !select_merges(to->t->inner->x)))
+		return NULL;
+	for (const struct ast *value = x->first->next; value && x->word != W_IS;
+	     value = value->next)
+		if (!block_is_ordinary(m, c.column->type, value))
+			return NULL;
+	to->indexed |= block_is_indexed(c);
+	copy[1] = *item;
+	copy[1].next = x->first->next;
+	copy->first = &copy[1];
+	return copy;
 }
 
 static void push_conditions(const struct target *t)
 {
 	struct emit *m = t->b->m;
+	bool pushed = false;
 
 	for (uint32_t i = 0; i < t->conditions.n; i++) {
 		const struct conjunct *c = t->conditions.of[i];
-		const struct scope_column *column;
-		if (!c->x || !c->repeatable || c->x->kind != AST_OP || !c->x->first->next ||
-		    !(compare_sign(c->x->word) || c->x->word == W_IN || c->x->word == W_BETWEEN) ||
-		    !are_strings(c->x->first->next))
+		struct translation to = {.t = t, .scope = c->scope};
+		const struct ast *x =
+			c->x && c->repeatable && !c->was_pushed ? translate(&to, c->x) : NULL;
+		if (!x || !to.indexed)
 			continue;
-		struct base key = key_named(t, c->scope, c->x->first, &column);
-		if (!key.column || !my_type_text(key.column->type))
-			continue;
-		const struct term *own = term_content(column->slot);
-		term_fill(column->slot, scope_term(m, key.table, key.column));
-		block_restrict(t->inner, term_sql(m, term_print(m, c->term)));
-		term_fill(column->slot, own);
-		optimizer_note(m, RULE_PUSH_CONDITION);
+		((struct conjunct *)c)->was_pushed = pushed = true;
+		struct entered entered = block_enter(t->inner);
+		block_restrict(t->inner, block_resolve_where(m, x));
+		block_leave(t->inner, entered);
 	}
+	if (!pushed)
+		return;
+	optimizer_note(m, RULE_PUSH_CONDITION);
+	t->inner->searches = NULL;
+	t->inner->race = (typeof(t->inner->race)){0};
+	struct entered entered = block_enter(t->inner);
+	rule_inner_join(t->inner);
+	rule_push_condition(t->inner);
+	rule_rare_values(t->inner);
+	block_leave(t->inner, entered);
 }
 
-/* Copies the comparisons of a string key with constants. SQLite does that for other types. */
+/* Copies the comparisons of its columns with constants. SQLite moves some itself, but they were
+ * translated for columns without an index, and the other rules would not see them. */
 void rule_push_condition(struct block *b)
 {
 	push_into(b, b->from, NULL, push_conditions);
@@ -137,15 +187,13 @@ static const struct term *few_values(struct block *b, struct base c)
 	bool has_key = false;
 
 	block_filters(b, &filters);
-	block_bounds(b, &bounds);
-	for (uint32_t i = 0; i < bounds.n && source; i++)
-		for (uint32_t k = 0; k < filters.n && bounds.of[i].on.table == c.table; k++) {
-			if (filters.of[k]->x != bounds.of[i].x || !filters.of[k]->repeatable)
-				continue;
-			has_key |= bounds.of[i].kind != BOUND_RANGE &&
-				   block_is_indexed(bounds.of[i].on);
-			term_add(m, tests, filters.of[k]->term);
-		}
+	block_bounds(b, &filters, &bounds);
+	for (uint32_t i = 0; i < bounds.n && source; i++) {
+		if (bounds.of[i].on.table != c.table)
+			continue;
+		has_key |= bounds.of[i].kind != BOUND_RANGE && block_is_indexed(bounds.of[i].on);
+		term_add(m, tests, filters.of[i]->term);
+	}
 	return has_key ? TERM(m, "SELECT % FROM % WHERE %", block_key(m, c), block_print(m, source),
 			      tests)
 		       : NULL;
@@ -155,14 +203,16 @@ static void push_join_keys(const struct target *t)
 {
 	struct emit *m = t->b->m;
 
-	for (uint32_t i = 0; i < t->conditions.n; i++) {
+	for (uint32_t i = 0; i < t->conditions.n && !select_merges(t->inner->x); i++) {
 		const struct conjunct *c = t->conditions.of[i];
-		const struct scope_column *column;
 		for (int side = 0; side < 2 && c->link[0].column; side++) {
 			const struct ast *x = side ? c->x->first->next : c->x->first;
-			struct base key = key_named(t, c->scope, x, &column);
+			struct base key;
 			const struct term *values =
-				key.column ? few_values(t->b, c->link[!side]) : NULL;
+				item_named(t, c->scope, x, &key) && block_is_indexed(key) &&
+						key.table->bit & block_tables(t->inner->from)
+					? few_values(t->b, c->link[!side])
+					: NULL;
 			if (!values)
 				continue;
 			block_restrict(t->inner, TERM(m, "% IN (%)", block_key(m, key), values));
@@ -172,7 +222,8 @@ static void push_join_keys(const struct target *t)
 	}
 }
 
-/* If the key is joined to a table that an index restricts, only the groups for its rows matter. */
+/* If a key of its groups is joined to a table that an index restricts, only the groups for its rows
+ * matter. */
 void rule_push_join_key(struct block *b)
 {
 	push_into(b, b->from, NULL, push_join_keys);

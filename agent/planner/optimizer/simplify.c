@@ -4,7 +4,6 @@
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/optimizer/optimizer.h"
-#include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 
 #define INTEGER_DIGITS 18 /* that always fit into 64 bits */
@@ -179,26 +178,6 @@ static void fold_constants(struct emit *m, struct ast *x)
 
 /* --- NOT --- */
 
-/* Is the value compared with the column in the same way by every operator? Others may be rejected
- * by some operators only, such as an invalid date. */
-static bool is_ordinary(const struct emit *m, struct my_type column, const struct ast *x)
-{
-	struct moment read;
-
-	if (x->kind == AST_LIST) {
-		for (x = x->first; x && is_ordinary(m, column, x);)
-			x = x->next;
-		return !x;
-	}
-	if (x->kind == AST_PARAM)
-		return lift_is(x) || (!m->strict && !my_type_moment(column));
-	if (my_type_number(column))
-		return x->kind == AST_INTEGER || x->kind == AST_DECIMAL;
-	if (my_type_moment(column))
-		return x->kind == AST_TEXT && moment_read(x->text, &read) && read.day && read.month;
-	return x->kind == AST_TEXT;
-}
-
 static enum word opposite(enum word word)
 {
 	static const enum word pairs[][2] = {{S_EQ, S_NE}, {S_LT, S_GE}, {S_GT, S_LE}};
@@ -226,10 +205,10 @@ static bool has_opposite(struct emit *m, const struct ast *x)
 		return value->kind == AST_NULL &&
 		       !(x->flags & AST_F_NOT && my_type_moment(c.column->type) &&
 			 c.column->column->flags & MY_NOT_NULL);
-	if (x->word == W_BETWEEN && !is_ordinary(m, c.column->type, value->next))
+	if (x->word == W_BETWEEN && !block_is_ordinary(m, c.column->type, value->next))
 		return false;
 	return (opposite(x->word) || x->word == W_IN || x->word == W_BETWEEN) &&
-	       is_ordinary(m, c.column->type, value);
+	       block_is_ordinary(m, c.column->type, value);
 }
 
 static bool is_logic(const struct ast *x)

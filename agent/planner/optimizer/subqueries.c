@@ -4,6 +4,7 @@
  */
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/optimizer/searches.h"
 #include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
 
@@ -14,14 +15,13 @@ static bool is_in_subquery(const struct ast *x)
 	return x && x->kind == AST_OP && x->word == W_IN && x->first->next->kind == AST_SUBQUERY;
 }
 
-/* The block of a subquery that has a row exactly if its FROM and WHERE have one; or NULL. */
+/* The block of a subquery that has a row only if its FROM and WHERE have one; or NULL. */
 static struct block *plain_subquery(const struct block *b, const struct ast *query)
 {
 	struct block *sub = block_of_subquery(b, query);
 
 	return sub && sub->repeatable && !select_is_grouped(query) &&
-			       !ast_find(query, AST_HAVING) && !ast_find(query, AST_LIMIT) &&
-			       !first_sees_all(query)
+			       !ast_find(query, AST_HAVING) && !first_sees_all(query)
 		       ? sub
 		       : NULL;
 }
@@ -34,168 +34,147 @@ static struct base only_item(struct block *sub)
 	return bounds_base(s, s->n == 1 ? s->items[0].x : NULL);
 }
 
-/* How the keys of a block restrict its rows. */
-struct restriction {
-	uint64_t tables;   /* those that a key searches by equality */
-	bool unique;	   /* one finds at most a row for each value */
-	struct base equal; /* the first column of a key that is searched for one value */
-	bool any;	   /* a key is searched at all */
-};
-
-static struct restriction restriction_of(const struct block *b)
-{
-	struct restriction r = {0};
-	struct bounds bounds;
-
-	block_bounds(b, &bounds);
-	for (const struct bound *one = bounds.of; one < bounds.of + bounds.n; one++) {
-		const struct my_table *t = one->on.column ? one->on.column->table : NULL;
-		for (uint32_t k = 0; t && k < t->keys_n; k++) {
-			if (!bounds_is_part(&t->keys[k], 0, one->on))
-				continue;
-			bool unique = bounds_reach(&bounds, one->on.table, &t->keys[k]).unique;
-			r.any = true;
-			r.unique |= unique;
-			r.tables |= unique || one->kind == BOUND_EQUAL ? one->on.table->bit : 0;
-			r.equal = one->kind == BOUND_EQUAL && !r.equal.column ? one->on : r.equal;
-		}
-	}
-	return r;
-}
-
 /* --- from the subquery to the outer table --- */
 
-/* Finds a column of the subquery that equals an indexed column of the block, as pair[0] and [1]. */
-static bool find_correlation(const struct block *b, const struct ast *x, struct block **ret_sub,
-			     struct base pair[2])
+/* The column of the block's own FROM that `x` names, and the base column behind it. */
+struct outer_column {
+	struct base named, origin;
+};
+
+static struct outer_column outer_column(struct emit *m, const struct block *b, const struct ast *x)
+{
+	struct outer_column c = {.origin = block_column(m, b->scope, x)};
+
+	if (c.origin.column && !(c.named.column = scope_column(m, b->scope, x, &c.named.table)))
+		c.origin = (struct base){0};
+	return c;
+}
+
+/* A column of a subquery that equals an indexed one of the block around it. */
+struct correlation {
+	struct block *sub; /* NULL: there is none */
+	struct base inner;
+	struct outer_column outer;
+};
+
+static struct correlation correlation_of_exists(const struct block *b, struct block *sub)
+{
+	struct conjuncts filters;
+
+	block_filters(sub, &filters);
+	for (uint32_t i = 0; i < filters.n; i++) {
+		const struct conjunct *c = filters.of[i];
+		for (int side = 0; side < 2 && c->link[0].column; side++) {
+			const struct ast *name = side ? c->x->first : c->x->first->next;
+			const struct scope_table *own;
+			if (!(c->link[side].table->bit & block_tables(sub->from)) ||
+			    scope_column(b->m, c->scope, name, &own))
+				continue;
+			struct outer_column outer = outer_column(b->m, b, name);
+			if (block_is_indexed(outer.origin))
+				return (struct correlation){sub, c->link[side], outer};
+		}
+	}
+	return (struct correlation){0};
+}
+
+static struct correlation correlation_of(const struct block *b, const struct ast *x)
 {
 	bool in = is_in_subquery(x) && !(x->flags & AST_F_NOT);
 	struct block *sub = in				 ? plain_subquery(b, x->first->next->first)
 			    : x && x->kind == AST_EXISTS ? plain_subquery(b, x->first)
 							 : NULL;
-	struct conjuncts filters;
 
-	*ret_sub = sub;
 	if (!sub || term_tables(b->m, sub->from_clause) & sub->outer_tables)
-		return false;
-	if (in) {
-		pair[0] = only_item(sub);
-		pair[1] = block_column(b->m, b->scope, x->first);
-		return block_are_alike(pair[0], pair[1]) && block_is_indexed(pair[1]) &&
-		       pair[1].table->bit & block_tables(b->from);
-	}
-	block_filters(sub, &filters);
-	for (uint32_t i = 0; i < filters.n; i++)
-		for (int side = 0; side < 2 && filters.of[i]->link[0].column; side++) {
-			pair[0] = filters.of[i]->link[side];
-			pair[1] = filters.of[i]->link[!side];
-			if (pair[0].table->bit & block_tables(sub->from) &&
-			    pair[1].table->bit & block_tables(b->from) && block_is_indexed(pair[1]))
-				return true;
-		}
-	return false;
+		return (struct correlation){0};
+	if (!in)
+		return correlation_of_exists(b, sub);
+
+	struct correlation c = {sub, only_item(sub), outer_column(b->m, b, x->first)};
+	return block_are_alike(c.inner, c.outer.origin) && block_is_indexed(c.outer.origin)
+		       ? c
+		       : (struct correlation){0};
 }
 
-/* What decides whether an implied condition is worth it: the rows that some keys find. */
-struct count {
-	bool certain;	/* they are few */
-	unsigned query; /* otherwise, for hint_if_few() */
+/* The outermost block, and the keys in its race that decide on an implied condition; 0: it is
+ * certainly worth it. */
+struct contest {
+	struct block *b;
+	uint32_t keys;
 };
 
-static const struct term *implied_by(const struct block *b, const struct conjunct *c,
-				     unsigned depth, struct base *ret_column,
-				     struct count *ret_count);
+static const struct term *implied_by(struct correlation c, unsigned depth, struct contest *contest);
 
 /* A condition by which keys find the subquery's rows, or those of one within it; or NULL. */
-static const struct term *search_of(const struct block *sub, unsigned depth,
-				    struct count *ret_count)
+static const struct term *search_of(struct block *sub, unsigned depth, struct contest *contest)
 {
-	struct restriction r = restriction_of(sub);
-	struct base unused;
+	const struct searches *all = searches_of(sub);
+	struct term *tests = term_list(sub->m, " AND ");
 
-	ret_count->certain = r.unique;
-	if (r.unique)
-		return term_number(sub->m, 1);
-	if (r.any) {
-		struct select s = block_as_select(sub);
-		struct bounds bounds;
-		block_bounds(sub, &bounds);
-		return bounds_apply(&s) ? hint_counted(&s, &bounds, &ret_count->query) : NULL;
+	if (!all->n) {
+		const struct term *found = NULL;
+		for (const struct conjunct *c = sub->where; c && !found && depth < NESTING_MAX;
+		     c = c->next)
+			found = implied_by(correlation_of(sub, c->x), depth + 1, contest);
+		return found;
 	}
-	for (const struct conjunct *c = sub->where; c && depth < NESTING_MAX; c = c->next) {
-		const struct term *search = implied_by(sub, c, depth + 1, &unused, ret_count);
-		if (search)
-			return search;
+	if (!all->unique) {
+		searches_enter_own(contest->b);
+		if (!(contest->keys = searches_enter(contest->b, all)))
+			return NULL;
 	}
-	return NULL;
+	term_add(sub->m, tests, term_number(sub->m, 1));
+	for (unsigned i = 0; i < all->n && contest->keys; i++)
+		if (all->of[i].block == sub)
+			term_add(sub->m, tests, searches_if_won(contest->b, all, contest->keys, i));
+	return tests;
 }
 
-/* `column IN (SELECT …)`, which follows from the conjunct and names no outer table; or NULL.
- * Leaving out a condition of the subquery only adds values. */
-static const struct term *implied_by(const struct block *b, const struct conjunct *c,
-				     unsigned depth, struct base *ret_column,
-				     struct count *ret_count)
+/* `column IN (SELECT …)`, which follows from the subquery and names no outer table; or NULL.
+ * Leaving out a condition or the LIMIT of the subquery only adds values. */
+static const struct term *implied_by(struct correlation c, unsigned depth, struct contest *contest)
 {
-	struct emit *m = b->m;
-	struct block *sub;
-	struct base pair[2];
+	const struct term *search = c.sub ? search_of(c.sub, depth, contest) : NULL;
 
-	if (!find_correlation(b, c->x, &sub, pair))
-		return NULL;
-	const struct term *search = search_of(sub, depth, ret_count);
-	struct term *tests = term_list(m, " AND ");
 	if (!search)
 		return NULL;
+
+	struct emit *m = c.sub->m;
+	struct term *tests = term_list(m, " AND ");
 	term_add(m, tests, search);
-	for (const struct conjunct *own = sub->where; own; own = own->next)
+	for (const struct conjunct *own = c.sub->where; own; own = own->next)
 		if (own->x && !ast_has(own->x, AST_SELECT) &&
-		    !(term_tables(m, own->term) & sub->outer_tables))
+		    !(term_tables(m, own->term) & c.sub->outer_tables))
 			term_add(m, tests, own->term);
-	*ret_column = pair[1];
-	return TERM(m, "% IN (SELECT %% WHERE %)", block_key(m, pair[1]), block_key(m, pair[0]),
-		    sub->from_clause, tests);
+	return TERM(m, "% IN (SELECT %% WHERE %)", block_key(m, c.outer.named),
+		    block_key(m, c.inner), c.sub->from_clause, tests);
 }
 
 /* EXISTS (SELECT … FROM b WHERE b.k = a.k AND b.n = 5) implies a.k IN (SELECT k FROM b WHERE n =
- * 5), by which an index finds a's rows. That is added if no key serves the outer WHERE, and the
- * store counts few such rows in b. */
+ * 5), by which an index finds a's rows. That is added if a search in b wins against those in a. */
 void rule_exists_to_in(struct block *b)
 {
 	struct emit *m = b->m;
 
-	if (!b->subqueries || b->scope->outer || restriction_of(b).any)
+	if (!b->subqueries || b->scope->outer || searches_of(b)->unique)
 		return;
 	for (const struct conjunct *c = b->where; c; c = c->next) {
-		struct base column;
-		struct count count;
-		const struct term *implied = c->x && c->x->kind == AST_EXISTS
-						     ? implied_by(b, c, 0, &column, &count)
-						     : NULL;
-		if (implied && !count.certain)
-			implied = hint_if_few(m, count.query, column, implied);
+		if (!c->x || c->x->kind != AST_EXISTS)
+			continue;
+		struct correlation correlation = correlation_of(b, c->x);
+		struct contest contest = {.b = b};
+		const struct term *implied = implied_by(correlation, 0, &contest);
+		if (implied && contest.keys)
+			implied = hint_if_few(m, correlation.outer.origin, b->race.query,
+					      contest.keys, implied);
 		if (!implied)
 			continue;
 		block_restrict(b, implied);
 		optimizer_note(m, RULE_EXISTS_TO_IN);
-		return;
 	}
 }
 
 /* --- from the outer row to the subquery --- */
-
-/* Adds the tables that a key joins to those with few rows. */
-static uint64_t reachable(const struct source *s, const struct conjuncts *filters, uint64_t known)
-{
-	if (!s->table) {
-		struct conjuncts all = *filters;
-		block_collect(s->kind == SOURCE_LEFT ? s->on : NULL, &all);
-		return reachable(s->right, &all, reachable(s->left, filters, known));
-	}
-	for (uint32_t i = 0; i < filters->n; i++)
-		if (block_seeks(filters->of[i], s->table, known).column)
-			known |= s->table->bit;
-	return known;
-}
 
 /* Makes the outer table visible in the subquery. */
 static bool unhide(struct block *sub, const struct source *s, const struct scope_table *outer)
@@ -211,76 +190,92 @@ static bool unhide(struct block *sub, const struct source *s, const struct scope
 	return true;
 }
 
-static void correlate_all(struct block *b, struct restriction few);
+static void correlate_all(struct block *b, const struct contest *inherited);
+
+/* Decides whether the outer rows are few, if need be by a race. false: they are not. */
+static bool has_few_rows(struct block *b, struct block *sub, const struct ast *x, struct base outer,
+			 struct contest *ret_contest)
+{
+	const struct searches *own = searches_of(b), *inner = searches_of(sub);
+
+	*ret_contest = (struct contest){.b = b};
+	if (own->unique)
+		return true;
+	if (inner->unique)
+		return false;
+	/* A LIMIT makes them few, unless the subquery's values could have found them by an index.
+	 */
+	if (!inner->n && block_rows_read(b) && (x->flags & AST_F_NOT || !block_is_indexed(outer)))
+		return true;
+	if (!(ret_contest->keys = searches_enter_own(b)))
+		return false;
+	searches_enter(b, inner);
+	return true;
+}
+
+static bool can_be_null(struct outer_column c)
+{
+	return !(c.named.column->flags & c.origin.column->flags & MY_NOT_NULL);
+}
 
 /* The subquery of `a IN (SELECT k …)` needs only a row with k = a. For NOT IN, a row with NULL is
  * as good, since either keeps it from being true; and `a` must not be NULL, for which any row is.
  */
-static void correlate(struct block *b, const struct ast *x, struct restriction few)
+static void correlate(struct block *b, const struct ast *x, const struct contest *inherited)
 {
 	struct emit *m = b->m;
 	struct block *sub = plain_subquery(b, x->first->next->first);
-	const struct scope_table *table;
-
-	if (!sub || sub->is_correlated_in || ast_find(sub->x, AST_ORDER) ||
-	    ast_find(sub->x, AST_WINDOW) || x->first->kind != AST_COLUMN)
-		return;
-	struct base outer = block_column(m, b->scope, x->first), inner = only_item(sub);
-	if (!block_are_alike(outer, inner) || !block_is_indexed(inner) ||
-	    !(outer.table->bit & few.tables) ||
-	    scope_column(m, b->scope, x->first, &table) != outer.column)
-		return;
 	bool negated = x->flags & AST_F_NOT;
-	if ((negated && !(outer.column->flags & MY_NOT_NULL)) ||
-	    (!few.unique && restriction_of(sub).any) || !unhide(sub, sub->from, outer.table))
+
+	if (!sub || sub->probe || ast_find(sub->x, AST_ORDER) || ast_find(sub->x, AST_LIMIT) ||
+	    ast_find(sub->x, AST_WINDOW))
+		return;
+	struct outer_column outer = outer_column(m, b, x->first);
+	struct base inner = only_item(sub);
+	struct contest contest = inherited ? *inherited : (struct contest){0};
+	if (!block_are_alike(outer.origin, inner) || !block_is_indexed(inner) ||
+	    (negated && can_be_null(outer)) ||
+	    !(inherited || has_few_rows(b, sub, x, outer.origin, &contest)) ||
+	    !unhide(sub, sub->from, outer.named.table))
 		return;
 
-	const struct term *equal = TERM(m, "%=%", block_key(m, inner), block_key(m, outer));
+	const struct term *equal = TERM(m, "%=%", block_key(m, inner), block_key(m, outer.named));
 	if (negated && !(inner.column->flags & MY_NOT_NULL))
 		equal = TERM(m, "(% OR % IS NULL)", equal,
 			     scope_term(m, inner.table, inner.column));
-	const struct term *probe = TERM(m, " AND % LIMIT 1", equal);
-	struct select s = block_as_select(b);
-	if (!few.unique && bounds_apply(&s) && !(probe = hint_unless_dense(m, few.equal, probe)))
+	sub->probe = TERM(m, " AND % LIMIT 1", equal);
+	if (contest.keys && !(sub->probe = hint_unless_many(m, inner, contest.b->race.query,
+							    contest.keys, sub->probe)))
 		return;
-	correlate_all(sub, (struct restriction){inner.table->bit, few.unique, few.equal, true});
-	term_fill(sub->where_clause,
-		  TERM(m, " WHERE %%", sub->test ? sub->test : term_number(m, 1), probe));
-	sub->is_correlated_in = true;
+	block_restrict(sub, sub->test ? NULL : term_number(m, 1));
 	optimizer_note(m, RULE_CORRELATE_IN);
+	correlate_all(sub, &contest);
 }
 
 /* Within AND and OR, NULL is still as good as false. */
-static void correlate_within(struct block *b, const struct ast *x, struct restriction few)
+static void correlate_within(struct block *b, const struct ast *x, const struct contest *inherited)
 {
 	if (is_in_subquery(x))
-		correlate(b, x, few);
+		correlate(b, x, inherited);
 	else if (x->kind == AST_OP && (x->word == W_AND || x->word == W_OR))
 		for (x = x->first; x; x = x->next)
-			correlate_within(b, x, few);
+			correlate_within(b, x, inherited);
 }
 
-static void correlate_all(struct block *b, struct restriction few)
+/* `inherited`: the block has few rows whenever it has been correlated itself; or NULL. */
+static void correlate_all(struct block *b, const struct contest *inherited)
 {
-	struct conjuncts filters;
-
-	block_filters(b, &filters);
-	for (uint64_t before = 0; before != few.tables;) {
-		before = few.tables;
-		few.tables = reachable(b->from, &filters, few.tables);
-	}
-	for (const struct conjunct *c = b->where; c && few.tables; c = c->next)
+	for (const struct conjunct *c = b->subqueries ? b->where : NULL; c; c = c->next)
 		if (c->x)
-			correlate_within(b, c->x, few);
+			correlate_within(b, c->x, inherited);
 }
 
-/* If a key finds few outer rows, each looks for its own partner, and the subquery is not listed.
- * A write must lock the rows that its subqueries read, and the store does not do that for a
- * correlated one in WHERE. */
+/* If there are few outer rows, each looks for its own partner, and the subquery is not listed. This
+ * is not for writes and locking reads: the store locks no rows of a correlated subquery in WHERE.
+ */
 void rule_correlate_in(struct block *b)
 {
-	if (b->subqueries && !b->m->optimizer.writes)
-		correlate_all(b, restriction_of(b));
+	correlate_all(b, NULL);
 }
 
 /* --- rows --- */

@@ -74,16 +74,6 @@ const struct term *hint_if_dense(struct emit *m, struct base c, const struct ter
 		    term_name(m, c.column->name), condition);
 }
 
-const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql)
-{
-	const struct term *names = names_of(m, c);
-
-	if (!names || !fits(c.column->name))
-		return NULL;
-	return TERM(m, HINT_DENSE "% %*/%" HINT_END, names,
-		    term_name(m, c.column->name), sql);
-}
-
 /* --- keys --- */
 
 struct choice {
@@ -145,8 +135,7 @@ static int64_t rows_wanted(const struct select *s)
 	return rows < LIMIT_MAX ? rows : 0;
 }
 
-/* The rows after which the query stops, if an index has them in its order; or 0. */
-static int64_t rows_read(struct select *s, const struct bounds *b)
+int64_t hint_rows_read(struct select *s, const struct bounds *b)
 {
 	const struct ast *order = ast_find(s->x, AST_ORDER);
 	int64_t rows = rows_wanted(s);
@@ -181,40 +170,32 @@ const struct term *hint_if_many(struct select *s, struct base c, const struct te
 	return TERM(s->m, "(" HINT_MANY "% %*/1 OR " HINT_END "%)", names, h->query, condition);
 }
 
-const struct term *hint_counted(struct select *s, const struct bounds *b, unsigned *ret_query)
+const struct term *hint_counted(struct emit *m, struct base c, unsigned query, unsigned key,
+				int64_t rows, const struct term *search)
 {
-	struct choice c = choice_of(b, (struct base){0});
-	struct emit *m = s->m;
-	const struct scope *scope = m->scope;
-	struct term *all = term_list(m, " AND ");
+	const struct term *names = names_of(m, c);
 
-	*ret_query = m->names;
-	mark_keys(s, b, &c, 0, false);
-	m->scope = &s->scope;
-	for (uint32_t i = 0; i < b->n; i++)
-		if (b->of[i].on.column)
-			term_add(m, all, compare_where(m, b->of[i].x).term);
-	m->scope = scope;
-	return all;
+	return names ? TERM(m, "(1 OR " HINT_KEY "% % % % 0*/%" HINT_END ")", names, query,
+			    1u << key, rows, search)
+		     : NULL;
 }
 
-const struct term *hint_if_few(struct emit *m, unsigned query, struct base c,
+const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, uint32_t keys,
 			       const struct term *condition)
 {
 	const struct term *names = names_of(m, c);
 
-	return names ? TERM(m, "(" HINT_FEW "% %*/1 OR " HINT_END "%)", names, query, condition)
+	return names ? TERM(m, "(" HINT_FEW "% % %*/1 OR " HINT_END "%)", names, query, keys,
+			    condition)
 		     : NULL;
 }
 
-const struct term *hint_if_rare(struct select *s, struct base c, const struct term *condition)
+const struct term *hint_unless_many(struct emit *m, struct base c, unsigned query, uint32_t keys,
+				    const struct term *sql)
 {
-	struct emit *m = s->m;
-	unsigned query = m->names++;
+	const struct term *names = names_of(m, c);
 
-	return hint_if_few(m, query, c,
-			   TERM(m, HINT_KEY "% % 1 % 0*/%" HINT_END, names_of(m, c), query,
-				rows_wanted(s), condition));
+	return names ? TERM(m, HINT_MANY "% % %*/%" HINT_END, names, query, keys, sql) : NULL;
 }
 
 static bool has_extreme(const struct ast *x)
@@ -368,7 +349,7 @@ static const struct term *mark_members(struct select *s, const struct bounds *b,
 	argument.next = x->kind == AST_CALL ? &root : NULL;
 	return TERM(m, "(" HINT_MEMBERS "% %*/" HINT_TRUE "(%)" HINT_END ")", names,
 		    TERM(m, "% % % %", x->kind == AST_CALL && call_is(x, "JSON_CONTAINS"),
-			 keys.n ? 1 : rows_read(s, b), term_name(m, array.path),
+			 keys.n ? 1 : hint_rows_read(s, b), term_name(m, array.path),
 			 term_name(m, c.column->name)),
 		    resolve(m, &call));
 }
@@ -477,7 +458,7 @@ static bool is_read_whole(struct select *s, const struct bounds *b)
 	const struct ast *top = s->m->statement;
 
 	top = ast_is_query(top) ? top : ast_find_query(top);
-	if (s->scope.outer || rows_read(s, b))
+	if (s->scope.outer || hint_rows_read(s, b))
 		return false;
 	return top == s->x || (select_is_grouped(s->x) && !ast_find(s->x, AST_GROUP)) ||
 	       (!ast_find(top, AST_WHERE) &&

@@ -37,16 +37,22 @@ struct typed hint_put(struct emit *m, const struct ast *x, struct typed t);
 
 /* A condition that is `condition` if the column has many rows for each value, and else true. */
 const struct term *hint_if_dense(struct emit *m, struct base c, const struct term *condition);
-/* Any SQL, which is omitted if it has many. */
-const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql);
 /* `condition` if the keys that hint_keys() has marked find many rows, and else true; or NULL. */
 const struct term *hint_if_many(struct select *s, struct base c, const struct term *condition);
-/* The bounds of a subquery, marked so that the store counts the rows that its keys find. */
-const struct term *hint_counted(struct select *s, const struct bounds *b, unsigned *ret_query);
-/* `condition` if that count is below the number of rows in the column's table, and else true. */
-const struct term *hint_if_few(struct emit *m, unsigned query, struct base c,
+/* The rows after which the query stops, if an index has them in its order; or 0. */
+int64_t hint_rows_read(struct select *s, const struct bounds *b);
+
+/* For the optimizer's races (optimizer/searches.h). `keys` has a bit for each `key`. These return
+ * NULL if the table's name cannot be in a hint.
+ *
+ * A condition that is always true, but has the store count the rows for `search`. */
+const struct term *hint_counted(struct emit *m, struct base c, unsigned query, unsigned key,
+				int64_t rows, const struct term *search);
+/* `condition` if one of the keys has won with fewer rows than the column's table has; else true. */
+const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, uint32_t keys,
 			       const struct term *condition);
-/* `condition` if an index on the column finds few rows by it, and else true. */
-const struct term *hint_if_rare(struct select *s, struct base c, const struct term *condition);
+/* Any SQL, which is omitted if there is a race and none of the keys has won. */
+const struct term *hint_unless_many(struct emit *m, struct base c, unsigned query, uint32_t keys,
+				    const struct term *sql);
 
 #endif

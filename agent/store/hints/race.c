@@ -88,13 +88,19 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 	return won;
 }
 
-/* Decides the query's HINTED_FEW and HINTED_MANY marks from r's count. `won`: some key has won. */
-static void tell(struct marked *m, int64_t query, const struct runner *r, bool won)
+/* Decides the query's HINTED_FEW and HINTED_MANY marks from the count of one key. */
+static void tell(struct marked *m, int64_t query, const struct runner *runners, unsigned key)
 {
+	int64_t winners = 0;
+
+	for (unsigned i = 0; i < HINT_KEYS_MAX; i++)
+		winners |= (runners[i].rows > 0) << i;
 	for (struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
-		if (k->kind == HINTED_FEW && r->rows && numbers_of(k).query == query)
-			k->dropped |= r->rows < (double)estimate_rows(m, k->table, NULL);
-		if (k->kind == HINTED_MANY && numbers_of(k).query == query)
+		struct race_numbers n = numbers_of(k);
+		int64_t won = n.keys ? winners & n.keys : winners;
+		if (k->kind == HINTED_FEW && n.query == query && won >> key & 1)
+			k->dropped |= runners[key].rows < (double)estimate_rows(m, k->table, NULL);
+		if (k->kind == HINTED_MANY && n.query == query)
 			k->dropped = !won;
 	}
 }
@@ -124,7 +130,7 @@ static void run_one(struct marked *m, unsigned first, bool *seen)
 		if (is_in(r) && p && (!r->last->likelihood || p < r->last->likelihood))
 			r->last->likelihood = p;
 		if (is_in(r))
-			tell(m, race.query, r, won);
+			tell(m, race.query, runners, (unsigned)(r - runners));
 		if (r->last)
 			buf_done(&r->sql);
 	}

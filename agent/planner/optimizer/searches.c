@@ -1,0 +1,266 @@
+#include "agent/planner/optimizer/searches.h"
+
+#include "agent/planner/expr/compare.h"
+#include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/query/hint.h"
+#include "agent/planner/query/select.h"
+
+#define EXCLUDED_MAX 8	    /* values of a NOT IN */
+#define ALTERNATIVES_MAX 16 /* conditions within an OR */
+
+static const struct term *rarely(struct emit *m, const struct term *condition)
+{
+	return TERM(m, "likelihood(%,1e-4)", condition);
+}
+
+static void add(struct searches *all, struct search s)
+{
+	if (all->n < HINT_KEYS_MAX)
+		all->of[all->n++] = s;
+}
+
+/* --- keys --- */
+
+static void add_keys(struct block *b, const struct conjuncts *filters, struct searches *all)
+{
+	uint64_t optional = block_optional_tables(b->from);
+	uint32_t covered = 0;
+	struct bounds bounds;
+
+	block_bounds(b, filters, &bounds);
+	for (const struct bound *one = bounds.of; one < bounds.of + bounds.n; one++) {
+		const struct my_table *t = one->on.column ? one->on.column->table : NULL;
+		for (uint32_t k = 0; t && !(one->on.table->bit & optional) && k < t->keys_n; k++) {
+			struct reach r = bounds_is_part(&t->keys[k], 0, one->on)
+						 ? bounds_reach(&bounds, one->on.table, &t->keys[k])
+						 : (struct reach){0};
+			all->unique |= r.unique;
+			if (!(r.bounds & ~covered))
+				continue;
+			covered |= r.bounds;
+			struct term *tests = term_list(b->m, " AND ");
+			for (uint32_t i = 0; i < bounds.n; i++)
+				if (r.bounds >> i & 1)
+					term_add(b->m, tests, rarely(b->m, filters->of[i]->term));
+			add(all, (struct search){b, one->on, TERM(b->m, "(%)", tests), NULL});
+		}
+	}
+}
+
+/* --- <>, NOT IN, IS NOT NULL and OR --- */
+
+struct finder {
+	struct select s; /* with the conjunct's scope */
+	struct base on;	 /* all conditions are on its table */
+	unsigned conditions_n;
+	bool excludes; /* one of them is <>, NOT IN or IS NOT NULL */
+};
+
+static const struct ast *call_of_list(struct emit *m, const char *name, const struct ast *values)
+{
+	struct ast *x = emit_memory(m, sizeof *x);
+
+	if (!x)
+		return values;
+	*x = (struct ast){.kind = AST_CALL,
+			  .height = 1,
+			  .at = values->at,
+			  .text = slice_str(name),
+			  .first = (struct ast *)values};
+	return x;
+}
+
+/* The ranges beside the values. They leave out two of these and nothing else, even if LEAST and
+ * GREATEST use another collation than the column. */
+static const struct term *beside(struct emit *m, struct base c, const struct ast *column,
+				 const struct ast *values)
+{
+	struct my_type type = c.column->type;
+	unsigned n = 0;
+
+	if (!(my_type_whole(type) || my_type_text(type)) || block_is_unique(c))
+		return NULL;
+	for (const struct ast *x = values; x; x = x->next)
+		if (++n > EXCLUDED_MAX ||
+		    (x->kind != AST_PARAM &&
+		     x->kind != (my_type_text(type) ? AST_TEXT : AST_INTEGER)))
+			return NULL;
+
+	const struct ast *least = n > 1 ? call_of_list(m, "LEAST", values) : values;
+	const struct ast *most = n > 1 ? call_of_list(m, "GREATEST", values) : values;
+	const struct term *between =
+		n > 1 ? TERM(m, " OR % AND %", rarely(m, block_compare(m, column, S_GT, least)),
+			     rarely(m, block_compare(m, column, S_LT, most)))
+		      : NULL;
+	return TERM(m, "(% OR %%)", rarely(m, block_compare(m, column, S_LT, least)),
+		    rarely(m, block_compare(m, column, S_GT, most)), between);
+}
+
+static bool is_exclusion(const struct ast *x)
+{
+	const struct ast *value = x->kind == AST_OP ? x->first->next : NULL;
+
+	return value && (x->word == S_NE ||
+			 (x->flags & AST_F_NOT && ((x->word == W_IN && value->kind == AST_LIST) ||
+						   (x->word == W_IS && value->kind == AST_NULL))));
+}
+
+static const struct term *search_excluding(struct emit *m, struct base c, const struct ast *x)
+{
+	const struct ast *value = x->first->next;
+
+	if (!bounds_sorts(c))
+		return NULL;
+	if (x->word != W_IS)
+		return beside(m, c, x->first, x->word == S_NE ? value : value->first);
+	return c.column->column->flags & MY_NOT_NULL
+		       ? NULL
+		       : rarely(m, TERM(m, "% IS NOT NULL", scope_term(m, c.table, c.column)));
+}
+
+/* A condition that follows from x, and whose rows indexes find; or NULL. Leaving out a part of an
+ * AND only adds rows, but an OR needs all of its parts. */
+static const struct term *search_for(struct finder *f, const struct ast *x)
+{
+	struct emit *m = f->s.m;
+
+	if (x->kind == AST_OP && (x->word == W_AND || x->word == W_OR)) {
+		struct term *parts = term_list(m, x->word == W_OR ? " OR " : " AND ");
+		bool any = false;
+		for (const struct ast *part = x->first; part; part = part->next) {
+			const struct term *one = search_for(f, part);
+			if (!one && x->word == W_OR)
+				return NULL;
+			any |= one != NULL;
+			term_add(m, parts, one);
+		}
+		return any ? TERM(m, "(%)", parts) : NULL;
+	}
+
+	bool excludes = is_exclusion(x);
+	struct base c = excludes ? bounds_base(&f->s, x->first) : bounds_of(&f->s, x).on;
+	if (!block_is_indexed(c) || (f->on.table && f->on.table != c.table) ||
+	    ++f->conditions_n > ALTERNATIVES_MAX)
+		return NULL;
+	f->on = c;
+	f->excludes |= excludes;
+	return excludes ? search_excluding(m, c, x) : rarely(m, compare_where(m, x).term);
+}
+
+static void add_other(struct block *b, struct conjunct *c, struct searches *all)
+{
+	struct finder f = {.s = block_as_select(b)};
+	const struct scope *scope = b->m->scope;
+
+	f.s.scope = block_scope_of(c);
+	b->m->scope = &f.s.scope;
+	const struct term *term = search_for(&f, c->x);
+	b->m->scope = scope;
+	/* SQLite searches by an OR of other conditions, but does not know that a join could begin
+	 * there. */
+	bool overlooked = f.excludes || !b->from->table;
+	if (term && !(f.on.table->bit & block_optional_tables(b->from)))
+		add(all, (struct search){b, f.on, term, overlooked ? c : NULL});
+}
+
+static bool is_other(const struct conjunct *c)
+{
+	return c->x && c->repeatable &&
+	       (is_exclusion(c->x) || (c->x->kind == AST_OP && c->x->word == W_OR));
+}
+
+/* --- all --- */
+
+static void add_views(const struct source *s, struct searches *all)
+{
+	if (!s->table) {
+		add_views(s->left, all);
+		if (s->kind != SOURCE_LEFT)
+			add_views(s->right, all);
+		return;
+	}
+
+	struct block *inner = block_of_table(s->table);
+	const struct searches *own = inner && select_merges(inner->x) ? searches_of(inner) : NULL;
+	for (unsigned i = 0; own && i < own->n; i++)
+		add(all, own->of[i]);
+	all->unique |= own && own->unique;
+}
+
+const struct searches *searches_of(struct block *b)
+{
+	static const struct searches none;
+	struct searches *all = b->searches ? NULL : emit_memory(b->m, sizeof *all);
+	struct conjuncts filters;
+
+	if (!all)
+		return b->searches ? b->searches : &none;
+	block_filters(b, &filters);
+	add_keys(b, &filters, all);
+	add_views(b->from, all);
+	for (uint32_t i = 0; i < filters.n && !all->unique; i++)
+		if (is_other(filters.of[i]))
+			add_other(b, (struct conjunct *)filters.of[i], all);
+	return b->searches = all;
+}
+
+uint32_t searches_enter(struct block *b, const struct searches *s)
+{
+	struct select select = block_as_select(b);
+	struct emit *m = b->m;
+	unsigned first = b->race.keys_n;
+
+	if (!s->n || first + s->n > HINT_KEYS_MAX || !bounds_apply(&select))
+		return 0;
+	if (!first) {
+		b->race.query = m->names++;
+		b->race.rows = block_rows_read(b);
+	}
+	for (const struct search *one = s->of; one < s->of + s->n; one++)
+		block_restrict(one->block, hint_counted(m, one->on, b->race.query, b->race.keys_n++,
+							b->race.rows, one->term));
+	return ((1u << s->n) - 1) << first;
+}
+
+uint32_t searches_enter_own(struct block *b)
+{
+	if (!b->race.own_keys)
+		b->race.own_keys = searches_enter(b, searches_of(b));
+	return b->race.own_keys;
+}
+
+const struct term *searches_if_won(const struct block *b, const struct searches *s, uint32_t keys,
+				   unsigned i)
+{
+	return hint_if_few(b->m, s->of[i].on, b->race.query, (keys & -keys) << i, s->of[i].term);
+}
+
+static bool may_overlook(const struct block *b)
+{
+	struct conjuncts filters;
+	bool may = false;
+
+	block_filters(b, &filters);
+	for (uint32_t i = 0; i < filters.n; i++)
+		may |= is_other(filters.of[i]);
+	return may;
+}
+
+/* SQLite reads all rows for `a <> 5`, NOT IN and IS NOT NULL, which is best unless they are rare.
+ * So their search is added if it wins. A correlated subquery has better keys. */
+void rule_rare_values(struct block *b)
+{
+	if (!may_overlook(b) || term_tables(b->m, b->where_clause) & b->outer_tables)
+		return;
+
+	const struct searches *all = searches_of(b);
+	for (unsigned i = 0; i < all->n && !all->unique; i++) {
+		struct conjunct *c = all->of[i].overlooked;
+		uint32_t keys = c && !c->has_search ? searches_enter_own(b) : 0;
+		if (!keys)
+			continue;
+		c->has_search = true;
+		block_restrict(all->of[i].block, searches_if_won(b, all, keys, i));
+		optimizer_note(b->m, RULE_RARE_VALUES);
+	}
+}

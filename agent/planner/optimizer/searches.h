@@ -1,0 +1,40 @@
+/* The ways in which an index can find a block's rows, and a race among them.
+ *
+ * Which side of a subquery has fewer rows depends on values that a cached plan does not know. So a
+ * rule enters the searches of both sides into one race, which the store runs before the query
+ * (agent/store/hints/race.h), and makes its SQL depend on the winners. That SQL must give the same
+ * rows whoever wins, and also if there is no race.
+ */
+#ifndef DROVER_AGENT_PLANNER_OPTIMIZER_SEARCHES_H
+#define DROVER_AGENT_PLANNER_OPTIMIZER_SEARCHES_H
+
+#include "agent/planner/optimizer/block.h"
+#include "common/mysql/hint.h"
+
+struct search {
+	struct block *block; /* that has the table: the one searched, or a view that it merges */
+	struct base on;
+	/* A condition on that table alone, which follows from the block's. It claims to be rare. */
+	const struct term *term;
+	/* The conjunct, if SQLite would not search by it as it is written; or NULL. */
+	struct conjunct *overlooked;
+};
+
+struct searches {
+	struct search of[HINT_KEYS_MAX];
+	unsigned n;
+	bool unique; /* one finds at most a row for each of its values */
+};
+
+/* Never NULL. */
+const struct searches *searches_of(struct block *b);
+/* Enters the searches into the race of `b`, and returns a bit for each; the lowest is that of the
+ * first. 0: there are none, or they cannot take part. */
+uint32_t searches_enter(struct block *b, const struct searches *s);
+/* The same for the block's own, once. */
+uint32_t searches_enter_own(struct block *b);
+/* The i-th search's term if it wins, and else true. `keys` is from searches_enter(). */
+const struct term *searches_if_won(const struct block *b, const struct searches *s, uint32_t keys,
+				   unsigned i);
+
+#endif
