@@ -1,0 +1,72 @@
+"""Runs the statements of rewrite_cases.py, and checks either their results or their plans."""
+import re
+import sys
+
+from cluster import Cluster, attempt, check, check_error
+from rewrite_cases import CASES, LARGE_ROWS, PLANS, ROWS, TABLES, outcome
+
+
+def rules_fired(run):
+    return run("SHOW SESSION STATUS LIKE 'Last_query_rewrites'")[0][1].split(",")
+
+
+def check_results(run):
+    for sql in ROWS:
+        run(sql)
+    for rule, cases in CASES.items():
+        for fires, sql, rows in cases:
+            fired = []
+            run("SET drover_rewrites = OFF")
+            without = attempt(outcome, run, sql)
+            run("SET drover_rewrites = ON")
+            got = attempt(outcome, run, sql, lambda: fired.extend(rules_fired(run)))
+            check(f"{rule}: {' '.join(sql.split())}",
+                  {"on": got, "off": without, "fires": None if fires is None else rule in fired},
+                  {"on": rows, "off": rows, "fires": fires})
+
+
+def check_locks(run, other):
+    """As in MySQL, a write shares the row of a subquery that makes its condition true."""
+    for sql in ("UPDATE buyer SET city = 'x' WHERE id = 3 AND id IN (SELECT buyer FROM sale)",
+                "DELETE FROM line WHERE id = 23 AND sale IN (SELECT id FROM sale)",
+                "INSERT INTO line SELECT 9, 1, 1 FROM buyer WHERE id = 3 AND id IN (SELECT buyer FROM sale)"):
+        run("BEGIN")
+        run(sql)
+        check_error(f"a row of the subquery is locked: {sql}",
+                    attempt(other, "SELECT * FROM sale WHERE id = 13 FOR UPDATE NOWAIT"), r"^\((1205|3572),")
+        run("ROLLBACK")
+
+
+def check_row_not_in(run):
+    """The rule leaves the steps of the plan as they are. Both tables have five rows."""
+    sql = "EXPLAIN ANALYZE SELECT id FROM sale WHERE (id, tries) NOT IN (SELECT sale, id FROM line)"
+    reads_once = {}
+    for setting in "OFF", "ON":
+        run(f"SET drover_rewrites = {setting}")
+        reads_once[setting] = int(re.search(r"rows examined=(\d+)", run(sql)[0][0])[1]) <= 10
+    check("row_not_in examines each row once", reads_once, {"OFF": False, "ON": True})
+
+
+def check_plans(run):
+    for sql in LARGE_ROWS:
+        run(sql)
+    for rule, (sql, slow_step) in PLANS.items():
+        has_step = {}
+        for setting in "OFF", "ON":
+            run(f"SET drover_rewrites = {setting}")
+            plan = str(run("EXPLAIN FORMAT=JSON " + sql))
+            has_step[setting] = bool(re.search(slow_step, plan))
+        check(f"{rule} avoids {slow_step}", has_step, {"OFF": True, "ON": False})
+
+
+drover, ini, base_port, directory, part = sys.argv[1:]
+cluster = Cluster(drover, ini, base_port)
+session = cluster.mysql("main")
+for statement in TABLES:
+    session(statement)
+if part == "results":
+    check_results(session)
+    check_row_not_in(session)
+    check_locks(session, cluster.mysql("main"))
+else:
+    check_plans(session)
