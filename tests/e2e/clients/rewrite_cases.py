@@ -9,6 +9,7 @@ TABLES = [
     """CREATE TABLE article (id INT PRIMARY KEY, ean INT UNIQUE, grams INT, added TIMESTAMP NULL,
        tare TINYINT AS (COALESCE(grams, 0) + 1) STORED, hour INT AS (HOUR(added)) STORED,
        KEY (tare), KEY (hour))""",
+    "CREATE TABLE job (id INT PRIMARY KEY, tries INT, state VARCHAR(9), KEY (tries), KEY (state))",
     """CREATE VIEW sold AS SELECT s.id, s.buyer, l.article, 1 AS one, COALESCE(l.article, 0) AS known
        FROM sale s JOIN line l ON l.sale = s.id""",
     "CREATE VIEW sold_again AS SELECT buyer, article, one + 1 AS two FROM sold WHERE id < 13",
@@ -27,6 +28,10 @@ ROWS = [
     "INSERT INTO line VALUES (20, 10, 1), (21, 10, NULL), (22, 11, 1), (23, 13, 2), (24, 14, 9)",
     """INSERT INTO article (id, ean, grams, added)
        VALUES (1, NULL, 5, '2024-01-01 10:00:00'), (2, NULL, NULL, '2024-01-01 12:00:00'), (3, 7, 6, NULL)""",
+    # The store searches for rare values only among many common ones.
+    "INSERT INTO job VALUES (1, -1, 'bad'), (2, 1, 'new'), (3, 4, 'Wait'), (4, NULL, NULL), (5, 3, 'SENT'), "
+    + ", ".join(f"({i}, 0, 'done')" for i in range(6, 2000)),
+    "ANALYZE TABLE job",
 ]
 
 LARGE_ROWS = [
@@ -246,11 +251,11 @@ CASES = {
         (MAY, "SELECT id FROM nested12", "13"),
     ],
     "rare_values": [
-        (FIRES, "SELECT id FROM sale WHERE tries <> 0", "12 13 14"),
-        (FIRES, "SELECT id FROM sale WHERE tries NOT IN (0, 3)", "12 13"),
-        (FIRES, "SELECT id FROM sale WHERE code NOT IN ('A', 'oslo')", "12"),
+        (FIRES, "SELECT id FROM job WHERE tries <> 0", "1 2 3 5"),
+        (FIRES, "SELECT id FROM job WHERE tries NOT IN (3, 0)", "1 2 3"),
+        (FIRES, "SELECT id FROM job WHERE state NOT IN ('DONE', 'sent')", "1 2 3"),
         (FIRES, "SELECT id FROM sale WHERE code IS NOT NULL", "10 11 12 13"),
-        (MUST_NOT, "SELECT id FROM sale WHERE tries <> 0 OR id = 10", "10 12 13 14"),
+        (MUST_NOT, "SELECT id FROM job WHERE tries <> 0 OR id = 10", "1 10 2 3 5"),
     ],
     "binary_search": [
         (FIRES, "SELECT id FROM buyer WHERE name = BINARY 'Ann'", "2"),
