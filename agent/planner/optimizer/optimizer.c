@@ -5,6 +5,8 @@
 /* Rules add up to two levels of subqueries, and SQLite's parser has a small stack. */
 #define HEIGHT_MAX 24
 #define HEIGHT_WITH_VIEWS_MAX 32
+/* Rules print a block's conjuncts in one chain and add others. SQLite allows 1000 levels. */
+#define BLOCK_CONJUNCTS_MAX 256
 
 void optimizer_begin(struct emit *m, const struct ast *statement)
 {
@@ -29,11 +31,25 @@ bool optimizer_is_on(const struct emit *m)
 	       !m->assigned_n;
 }
 
+static unsigned count_conjuncts(const struct conjunct *list, const struct source *s)
+{
+	unsigned n =
+		s->table ? 0 : count_conjuncts(s->on, s->left) + count_conjuncts(NULL, s->right);
+
+	for (; list; list = list->next)
+		n++;
+	return n;
+}
+
 void optimizer_run(struct block *b, bool repeatable)
 {
 	if (!b || !b->from || !optimizer_is_on(b->m) ||
 	    b->m->optimizer.tables_n > OPTIMIZER_TABLES_MAX || b->m->d->attached_n)
 		return;
+	if (count_conjuncts(b->where, b->from) > BLOCK_CONJUNCTS_MAX) {
+		b->from = NULL;
+		return;
+	}
 
 	struct emit *m = b->m;
 	struct entered entered = block_enter(b);
