@@ -159,12 +159,26 @@ static bool gather(struct side *f, struct source *s)
 	return true;
 }
 
+/* Does the conjunct equate a unique column of the table with a constant of its type? */
+static bool finds_one_row(struct emit *m, const struct conjunct *c, const struct scope_table *t)
+{
+	const struct ast *x = c->x;
+
+	if (!x || x->kind != AST_OP || x->word != S_EQ || x->first->next->kind > AST_PARAM)
+		return false;
+	struct base key = block_column(m, c->scope, x->first);
+	return key.table == t && block_is_unique(key) &&
+	       (my_type_whole(key.column->type) || x->first->next->kind == AST_TEXT);
+}
+
 /* 2: a unique key finds the table's row from those that are known. 1: another key. 0: none. */
 static int access_rank(const struct side *f, const struct scope_table *t, uint64_t known)
 {
 	int best = 0;
 
 	for (uint32_t i = 0; i < f->conditions.n && best < 2; i++) {
+		if (finds_one_row(f->b->m, f->conditions.of[i], t))
+			return 2;
 		struct base key = block_seeks(f->conditions.of[i], t, known);
 		best = block_is_unique(key) ? 2 : key.column ? 1 : best;
 	}

@@ -182,18 +182,46 @@ static const struct term *lookup(struct emit *m, const struct source *s,
 	return found;
 }
 
+/* How many ends of a range the condition gives to an index of the table. An equality gives both. */
+static unsigned range_ends(struct emit *m, const struct scope *scope, const struct ast *x,
+			   const struct scope_table *t)
+{
+	if (x->kind != AST_OP || x->flags & AST_F_NOT || x->word == S_NE)
+		return 0;
+	if (x->word == W_OR) {
+		for (x = x->first; x && range_ends(m, scope, x, t) == 2;)
+			x = x->next;
+		return x ? 0 : 2;
+	}
+	bool compares = compare_sign(x->word);
+	bool closed = x->word == S_EQ || x->word == S_NULL_SAFE || x->word == W_IN ||
+		      x->word == W_BETWEEN;
+	for (const struct ast *side = x->first; side && (compares || closed);
+	     side = compares ? side->next : NULL) {
+		struct base c = block_column(m, scope, side);
+		if (c.table == t && block_is_indexed(c))
+			return closed ? 2 : 1;
+	}
+	return 0;
+}
+
 /* Does a column on either side of an equality let SQLite search, if need be with an index of its
- * own? Only the table's own column does if it must come last. */
+ * own? Only the table's own column does if it must come last. A range between two values of other
+ * tables counts too, since the expression may be far less selective. */
 static bool is_searched(struct emit *m, const struct conjuncts *all, const struct scope_table *t,
 			bool comes_last)
 {
+	unsigned ends = 0;
+
 	for (uint32_t i = 0; i < all->n; i++) {
 		const struct conjunct *c = all->of[i];
 		const struct scope_table *of;
-		if (!c->x || c->x->kind != AST_OP || c->x->word != S_EQ)
-			continue;
-		uint64_t tables = term_tables(m, c->term);
+		uint64_t tables = c->x ? term_tables(m, c->term) : 0;
 		if (!(tables & t->bit) || tables == t->bit)
+			continue;
+		if ((ends += range_ends(m, c->scope, c->x, t)) >= 2)
+			return true;
+		if (c->x->kind != AST_OP || c->x->word != S_EQ)
 			continue;
 		for (const struct ast *side = c->x->first; side; side = side->next)
 			if (side->kind == AST_COLUMN && scope_column(m, c->scope, side, &of) &&
