@@ -146,6 +146,9 @@ CASES = {
         (MUST_NOT, """SELECT b.id, l.id FROM buyer b
                    LEFT JOIN (sale s JOIN line l ON l.sale = s.id) ON s.buyer = b.id FOR UPDATE""",
          "1,20 1,21 1,22 2,NULL 3,23 4,NULL"),
+        (FIRES, """SELECT x.id, l.id FROM sale x
+                LEFT JOIN (sale s JOIN line l ON l.sale = s.id AND l.id = 22) ON s.tries = x.tries""",
+         "10,22 11,22 12,NULL 13,NULL 14,NULL"),
     ],
     "merge_derived": [
         (FIRES, "SELECT b.id, v.* FROM buyer b LEFT JOIN sold v ON v.buyer = b.id",
@@ -247,6 +250,12 @@ CASES = {
                 AND y.id > 1""", "1,2 2,2 3,3 4,NULL"),
         (MUST_NOT, "SELECT b.id, s.id FROM buyer b JOIN sale s ON CONCAT(s.tries, '.0') = b.id + 0",
          "1,12 2,13 3,14"),
+        (FIRES, """SELECT x.id, y.id FROM buyer x JOIN buyer y ON TRIM(y.city) = TRIM(x.city)
+                AND y.id > x.id""", "1,2"),
+        *((MUST_NOT, f"SELECT y.id FROM buyer x JOIN buyer y ON TRIM(y.city) = TRIM(x.city) AND {better}",
+           "1 2 2 3")
+          for better in ("y.id BETWEEN x.id AND x.id + 1", "y.id >= x.id AND x.id + 2 > y.id",
+                         "y.id IN (x.id, x.id + 1)", "(y.id = x.id OR y.id <=> x.id + 1)")),
         (FIRES, "SELECT id FROM nested2", "13"),
         (MAY, "SELECT id FROM nested12", "13"),
     ],
@@ -255,6 +264,7 @@ CASES = {
         (FIRES, "SELECT id FROM job WHERE tries NOT IN (3, 0)", "1 2 3"),
         (FIRES, "SELECT id FROM job WHERE state NOT IN ('DONE', 'sent')", "1 2 3"),
         (FIRES, "SELECT id FROM sale WHERE code IS NOT NULL", "10 11 12 13"),
+        (MAY, "SELECT id FROM job WHERE " + " AND ".join(f"tries <> {i}" for i in range(900)), "1"),
         (MUST_NOT, "SELECT id FROM job WHERE tries <> 0 OR id = 10", "1 10 2 3 5"),
     ],
     "binary_search": [

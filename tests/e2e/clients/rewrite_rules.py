@@ -20,7 +20,7 @@ def check_results(run):
             without = attempt(outcome, run, sql)
             run("SET drover_rewrites = ON")
             got = attempt(outcome, run, sql, lambda: fired.extend(rules_fired(run)))
-            check(f"{rule}: {' '.join(sql.split())}",
+            check(f"{rule}: {' '.join(sql.split()):.200}",
                   {"on": got, "off": without, "fires": None if fires is None else rule in fired},
                   {"on": rows, "off": rows, "fires": fires})
 
@@ -57,6 +57,10 @@ def check_plans(run):
             plan = str(run("EXPLAIN FORMAT=JSON " + sql))
             has_step[setting] = bool(re.search(slow_step, plan))
         check(f"{rule} avoids {slow_step}", has_step, {"OFF": True, "ON": False})
+    plan = str(run("""EXPLAIN FORMAT=JSON SELECT s.code FROM sale x
+                   LEFT JOIN (sale s JOIN line l ON l.sale = s.id AND l.id = 5) ON s.tries = x.tries"""))
+    check("a flattened join begins with a unique key that has a constant",
+          re.findall(r"SEARCH (\w+) [^']*rowid=\?\) LEFT-JOIN", plan), ["l", "s"])
 
 
 drover, ini, base_port, directory, part = sys.argv[1:]
