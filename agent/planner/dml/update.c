@@ -60,7 +60,7 @@ static struct access_scan put_conditions(struct emit *m, const struct ast *x, st
 {
 	struct ast *where = ast_find(x, AST_WHERE);
 	struct block *block = block_new(m, x, scope);
-	struct effects effects = block_watch_effects(m);
+	struct side_effects effects = block_watch_effects(m);
 
 	explanation_note(m, ast_find(x, AST_FROM), scope);
 	scope->clause = CLAUSE_WHERE;

@@ -84,7 +84,7 @@ static void put_from(struct emit *m, const struct ast *x, const struct view_rows
 
 	*scope = (struct scope){.clause = CLAUSE_WHERE};
 	struct block *block = block_new(m, x, scope);
-	struct effects effects = block_watch_effects(m);
+	struct side_effects effects = block_watch_effects(m);
 	m->view_rows = rows;
 	const struct term *from = from_resolve(m, ast_find(x, AST_FROM), scope);
 	m->scope = scope;

@@ -1,5 +1,6 @@
 /* Comparisons of rows: (a, b) < (1, 2), (a, b) IN (…), and subqueries of several columns. */
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/subquery.h"
 #include "agent/planner/query/queries.h"
 
@@ -78,9 +79,13 @@ static bool fit(struct emit *m, const struct row_operand *a, const struct row_op
 
 /* --- with a subquery --- */
 
-static struct typed value_of(struct emit *m, const struct row_operand *row, uint32_t i)
+static struct typed value_of(struct emit *m, const struct row_operand *row,
+			     const struct row_operand *other, uint32_t i)
 {
-	return convert_settle(m, convert_decode(m, row->values.of[i]));
+	struct typed t = row->values.of[i], with = other->values.of[i];
+
+	parameter_beside_string(m, &t, &with);
+	return convert_settle(m, convert_decode(m, t));
 }
 
 /* `sign` is NULL for the right one. */
@@ -91,7 +96,7 @@ static const struct term *side(struct emit *m, const struct row_operand *row,
 	bool left = sign != NULL;
 
 	for (uint32_t i = 0; i < row->values.n; i++) {
-		struct typed t = value_of(m, row, i), with = value_of(m, other, i);
+		struct typed t = value_of(m, row, other, i), with = value_of(m, other, row, i);
 		(left ? &t : &with)->equated = equated;
 		if (t.row)
 			emit_fail(m, 1241, "21000", "Operand should contain 1 column(s)");

@@ -306,7 +306,8 @@ void parameter_beside_string(struct emit *m, struct typed *t, struct typed *stri
 	if (!is_untyped(m, *t) || !typed_is_text(*string) || !emit_follows_quirk(m, NULL))
 		return;
 	*t = parameter_beside(m, *t, *string);
-	if (my_type_number(t->type) && string->node->kind == AST_TEXT && !string->node->text.n)
+	const struct ast *x = string->node;
+	if (my_type_number(t->type) && x && x->kind == AST_TEXT && !x->text.n)
 		*string = resolve(m, &zero);
 }
 

@@ -2,6 +2,7 @@
 
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/function.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/query/select.h"
@@ -112,6 +113,7 @@ struct typed subquery_in(struct emit *m, const struct ast *x, const struct ast *
 	struct typed right = only_column(m, &columns);
 	unsigned name = m->names++;
 
+	parameter_beside_string(m, &left, &right);
 	const struct term *column = unite_json(m, &left, &right);
 	left.equated = true;
 	const struct term *spellings = negated ? NULL : spelling_each(m, left, right);
@@ -152,6 +154,7 @@ struct typed subquery_any(struct emit *m, const struct ast *x)
 	m->beside = true;
 	struct typed left = resolve_value(m, x->first);
 	m->beside = beside;
+	parameter_beside_string(m, &left, &right);
 	unite_json(m, &left, &right);
 
 	/* With NULL between false and true, the least or the greatest one decides. */

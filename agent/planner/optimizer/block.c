@@ -34,13 +34,13 @@ struct block *block_new(struct emit *m, const struct ast *x, struct scope *scope
 	return b;
 }
 
-struct source *block_table(struct block *b, struct scope_table *t, const struct term *body)
+struct join_tree *block_table(struct block *b, struct scope_table *t, const struct term *body)
 {
 	if (!b || !t || ++b->m->optimizer.tables_n > OPTIMIZER_TABLES_MAX)
 		return NULL;
 
 	struct emit *m = b->m;
-	struct source *s = emit_memory(m, sizeof *s);
+	struct join_tree *s = emit_memory(m, sizeof *s);
 
 	t->bit = UINT64_C(1) << m->optimizer.tables_n;
 	t->alias = term_slot(m, term_name(m, t->as.n ? t->as : t->name), t->bit);
@@ -49,17 +49,17 @@ struct source *block_table(struct block *b, struct scope_table *t, const struct 
 		c->slot = term_slot(m, scope_term(m, t, c), 0);
 	}
 	if (s)
-		*s = (struct source){.table = t, .body = body};
+		*s = (struct join_tree){.table = t, .body = body};
 	return s;
 }
 
-struct source *block_join(struct block *b, enum source_kind kind, struct source *left,
-			  struct source *right)
+struct join_tree *block_join(struct block *b, enum source_kind kind, struct join_tree *left,
+			     struct join_tree *right)
 {
-	struct source *s = left && right ? emit_memory(b->m, sizeof *s) : NULL;
+	struct join_tree *s = left && right ? emit_memory(b->m, sizeof *s) : NULL;
 
 	if (s)
-		*s = (struct source){.kind = kind, .left = left, .right = right};
+		*s = (struct join_tree){.kind = kind, .left = left, .right = right};
 	return s;
 }
 
@@ -73,15 +73,15 @@ const char *block_join_word(enum source_kind kind)
 	return words[kind];
 }
 
-struct effects block_watch_effects(struct emit *m)
+struct side_effects block_watch_effects(struct emit *m)
 {
-	struct effects before = {m->unrepeatable, m->warns};
+	struct side_effects before = {m->unrepeatable, m->warns};
 
 	m->warns = false;
 	return before;
 }
 
-bool block_had_no_effects(struct emit *m, struct effects before)
+bool block_had_no_effects(struct emit *m, struct side_effects before)
 {
 	bool none = !m->warns && m->unrepeatable == before.unrepeatable;
 
@@ -110,7 +110,7 @@ static struct typed record(struct emit *m, const struct ast *x, resolver *how)
 {
 	struct scope *scope = (struct scope *)m->scope;
 	const struct scope_hint *hints = scope->hints;
-	struct effects effects = block_watch_effects(m);
+	struct side_effects effects = block_watch_effects(m);
 
 	scope->hints = NULL;
 	struct typed t = how(m, x);
@@ -158,7 +158,8 @@ const struct term *block_resolve_where(struct emit *m, const struct ast *x)
 	return b ? record_all(m, x, record_where, &b->where) : compare_where(m, x).term;
 }
 
-const struct term *block_set_from(struct block *b, struct source *from, const struct term *clause)
+const struct term *block_set_from(struct block *b, struct join_tree *from,
+				  const struct term *clause)
 {
 	if (!b)
 		return clause;
@@ -206,12 +207,12 @@ void block_leave(struct block *b, struct entered before)
 
 /* --- looking --- */
 
-uint64_t block_tables(const struct source *s)
+uint64_t block_tables(const struct join_tree *s)
 {
 	return s->table ? s->table->bit : block_tables(s->left) | block_tables(s->right);
 }
 
-uint64_t block_optional_tables(const struct source *s)
+uint64_t block_optional_tables(const struct join_tree *s)
 {
 	if (s->table)
 		return 0;
@@ -226,7 +227,7 @@ void block_collect(const struct conjunct *list, struct conjuncts *to)
 	to->incomplete |= list != NULL;
 }
 
-static void collect_inner(const struct source *s, struct conjuncts *to)
+static void collect_inner(const struct join_tree *s, struct conjuncts *to)
 {
 	if (s->table)
 		return;
@@ -445,7 +446,7 @@ const struct term *block_print_all(struct emit *m, const struct conjunct *list)
 	return list ? all : term_number(m, 1);
 }
 
-const struct term *block_print(struct emit *m, const struct source *s)
+const struct term *block_print(struct emit *m, const struct join_tree *s)
 {
 	if (s->table)
 		return TERM(m, "% AS %", s->body, scope_alias(m, s->table));

@@ -38,7 +38,7 @@ struct conjuncts {
 };
 
 /* A table, or a join of two sources. RIGHT JOIN has become LEFT JOIN. */
-struct source {
+struct join_tree {
 	enum source_kind {
 		SOURCE_TABLE,
 		SOURCE_COMMA,
@@ -48,7 +48,7 @@ struct source {
 	} kind;
 	const struct scope_table *table;
 	const struct term *body; /* the table's name or query, without its alias */
-	struct source *left, *right;
+	struct join_tree *left, *right;
 	struct conjunct *on;
 };
 
@@ -56,16 +56,16 @@ struct block {
 	struct emit *m;
 	const struct ast *x;
 	struct scope *scope;
-	struct select *select; /* NULL: an UPDATE or DELETE */
-	struct source *from;   /* NULL: it has none, or one that the rules must leave alone */
+	struct select *select;	/* NULL: an UPDATE or DELETE */
+	struct join_tree *from; /* NULL: it has none, or one that the rules must leave alone */
 	struct conjunct *where;
 	uint64_t outer_tables; /* all that were resolved before its own */
 	bool repeatable;       /* as for a conjunct, of all its clauses */
 	/* Slots with " FROM …", " WHERE …" and " GROUP BY …", each of which may be empty. */
 	struct term *from_clause, *where_clause, *group_clause;
-	const struct term *test;	 /* the condition in where_clause */
-	const struct term *probe;	 /* what rule_correlate_in() has put after it; or NULL */
-	const struct searches *searches; /* searches.h; NULL: not known yet */
+	const struct term *test;  /* the condition in where_clause */
+	const struct term *probe; /* what rule_correlate_in() has put after it; or NULL */
+	const struct key_searches *searches; /* searches.h; NULL: not known yet */
 	struct {
 		unsigned query, keys_n;
 		uint32_t own_keys;
@@ -79,26 +79,27 @@ struct block {
 /* Returns NULL if the stage is off. Otherwise it sets scope->block. */
 struct block *block_new(struct emit *m, const struct ast *x, struct scope *scope);
 /* Gives the table its bit and slots. Call it before any term names the table. */
-struct source *block_table(struct block *b, struct scope_table *t, const struct term *body);
+struct join_tree *block_table(struct block *b, struct scope_table *t, const struct term *body);
 /* NULL if either side is. */
-struct source *block_join(struct block *b, enum source_kind kind, struct source *left,
-			  struct source *right);
+struct join_tree *block_join(struct block *b, enum source_kind kind, struct join_tree *left,
+			     struct join_tree *right);
 const char *block_join_word(enum source_kind kind);
 /* Resolves a condition in the current scope, and appends its conjuncts to *list. */
 const struct term *block_resolve_on(struct emit *m, const struct ast *x, struct conjunct **list);
 const struct term *block_resolve_where(struct emit *m, const struct ast *x);
 /* These return the clause for the statement. */
-const struct term *block_set_from(struct block *b, struct source *from, const struct term *clause);
+const struct term *block_set_from(struct block *b, struct join_tree *from,
+				  const struct term *clause);
 const struct term *block_set_group(struct block *b, const struct term *clause);
 const struct term *block_set_where(struct emit *m, struct block *b, const struct term *test);
 
 /* Finds out whether what is resolved between the two calls is repeatable. */
-struct effects {
+struct side_effects {
 	unsigned unrepeatable;
 	bool warns;
 };
-struct effects block_watch_effects(struct emit *m);
-bool block_had_no_effects(struct emit *m, struct effects before);
+struct side_effects block_watch_effects(struct emit *m);
+bool block_had_no_effects(struct emit *m, struct side_effects before);
 
 /* --- for the rules --- */
 
@@ -110,8 +111,8 @@ struct entered {
 struct entered block_enter(struct block *b);
 void block_leave(struct block *b, struct entered before);
 
-uint64_t block_tables(const struct source *s);
-uint64_t block_optional_tables(const struct source *s); /* that may have a row of NULLs */
+uint64_t block_tables(const struct join_tree *s);
+uint64_t block_optional_tables(const struct join_tree *s); /* that may have a row of NULLs */
 /* The conjuncts that hold for all of the block's rows: those of WHERE and of its inner joins. */
 void block_filters(const struct block *b, struct conjuncts *ret);
 void block_collect(const struct conjunct *list, struct conjuncts *to);
@@ -148,7 +149,7 @@ const struct term *block_compare(struct emit *m, const struct ast *a, enum word 
 /* A column with the collation of its index. */
 const struct term *block_key(struct emit *m, struct base c);
 const struct term *block_rowid(struct emit *m, const struct scope_table *t);
-const struct term *block_print(struct emit *m, const struct source *s);
+const struct term *block_print(struct emit *m, const struct join_tree *s);
 const struct term *block_print_all(struct emit *m, const struct conjunct *list); /* with AND */
 /* Gives the table an alias that no other has. It must not have been printed. */
 void block_rename(struct emit *m, const struct scope_table *t);

@@ -18,10 +18,10 @@
 /* For all merged queries of WITH together: half of the tables that SQLite can join. */
 #define MERGED_TABLES_MAX 32
 
-struct side {
+struct nullable_side {
 	struct block *b;
-	struct source *required[PARTS_MAX];
-	struct source *optional[PARTS_MAX]; /* LEFT JOINs */
+	struct join_tree *required[PARTS_MAX];
+	struct join_tree *optional[PARTS_MAX]; /* LEFT JOINs */
 	const struct scope_table *merged[PARTS_MAX];
 	const struct term **unmerged[PARTS_MAX]; /* what the slots of their columns had */
 	unsigned required_n, optional_n, merged_n;
@@ -39,7 +39,7 @@ static bool can_merge(const struct block *b)
 }
 
 /* Counts the tables of a source, as if SQLite merged all its queries, until they are too many. */
-static void count_tables(const struct source *s, unsigned *n)
+static void count_tables(const struct join_tree *s, unsigned *n)
 {
 	const struct select *query = s->table ? s->table->select : NULL;
 	const struct block *inner = query ? query->scope.block : NULL;
@@ -73,7 +73,7 @@ const char *rule_merge_cte(struct emit *m, const struct scope_cte *c, unsigned u
 	return "NOT MATERIALIZED ";
 }
 
-static bool was_printed(const struct source *s)
+static bool was_printed(const struct join_tree *s)
 {
 	return s->table ? term_was_printed(s->table->alias)
 			: was_printed(s->left) || was_printed(s->right);
@@ -94,7 +94,7 @@ static bool is_mergeable(const struct scope_table *t)
 
 /* Lets the table's columns stand for its items. An expression, unlike a column, is not NULL by
  * itself if the side has no row. */
-static bool merge_columns(struct side *f, const struct scope_table *t)
+static bool merge_columns(struct nullable_side *f, const struct scope_table *t)
 {
 	struct emit *m = f->b->m;
 	const struct term **before = emit_memory(m, t->columns_n * sizeof *before);
@@ -114,14 +114,14 @@ static bool merge_columns(struct side *f, const struct scope_table *t)
 	return true;
 }
 
-static void unmerge_columns(struct side *f)
+static void unmerge_columns(struct nullable_side *f)
 {
 	for (unsigned k = 0; k < f->merged_n; k++)
 		for (uint32_t i = 0; i < f->merged[k]->columns_n; i++)
 			term_fill(f->merged[k]->columns[i].slot, f->unmerged[k][i]);
 }
 
-static void rename_all(struct emit *m, const struct source *s)
+static void rename_all(struct emit *m, const struct join_tree *s)
 {
 	if (s->table) {
 		block_rename(m, s->table);
@@ -133,7 +133,7 @@ static void rename_all(struct emit *m, const struct source *s)
 
 /* --- the chain --- */
 
-static bool gather(struct side *f, struct source *s)
+static bool gather(struct nullable_side *f, struct join_tree *s)
 {
 	if (block_is_base(s->table) && f->required_n < PARTS_MAX) {
 		f->required[f->required_n++] = s;
@@ -172,7 +172,7 @@ static bool finds_one_row(struct emit *m, const struct conjunct *c, const struct
 }
 
 /* 2: a unique key finds the table's row from those that are known. 1: another key. 0: none. */
-static int access_rank(const struct side *f, const struct scope_table *t, uint64_t known)
+static int access_rank(const struct nullable_side *f, const struct scope_table *t, uint64_t known)
 {
 	int best = 0;
 
@@ -187,7 +187,7 @@ static int access_rank(const struct side *f, const struct scope_table *t, uint64
 
 /* Sorts the required tables so that an index finds each. Without such an order, the chain could
  * take quadratic time. */
-static bool find_order(struct side *f, uint64_t own)
+static bool find_order(struct nullable_side *f, uint64_t own)
 {
 	uint64_t known = ~own;
 
@@ -197,7 +197,7 @@ static bool find_order(struct side *f, uint64_t own)
 			if (access_rank(f, f->required[k]->table, known) >
 			    access_rank(f, f->required[best]->table, known))
 				best = k;
-		struct source *next = f->required[best];
+		struct join_tree *next = f->required[best];
 		if (!access_rank(f, next->table, known))
 			return false;
 		f->required[best] = f->required[i];
@@ -208,7 +208,7 @@ static bool find_order(struct side *f, uint64_t own)
 }
 
 /* The position of the last required table that the conjunct names. */
-static unsigned place_of(const struct side *f, const struct conjunct *c)
+static unsigned place_of(const struct nullable_side *f, const struct conjunct *c)
 {
 	uint64_t tables = term_tables(f->b->m, c->term);
 	unsigned i = f->required_n - 1;
@@ -218,7 +218,7 @@ static unsigned place_of(const struct side *f, const struct conjunct *c)
 	return i;
 }
 
-static bool can_chain(struct side *f)
+static bool can_chain(struct nullable_side *f)
 {
 	uint64_t required = 0, optional = 0;
 
@@ -250,7 +250,7 @@ static void append_copy(struct emit *m, struct conjunct **list, const struct con
 }
 
 /* The ON of the i-th required table. */
-static struct conjunct *required_on(const struct side *f, unsigned i)
+static struct conjunct *required_on(const struct nullable_side *f, unsigned i)
 {
 	struct emit *m = f->b->m;
 	struct conjunct *on = NULL, *later = NULL;
@@ -272,19 +272,19 @@ static struct conjunct *required_on(const struct side *f, unsigned i)
 	return on;
 }
 
-static struct source *left_join(struct block *b, struct source *left, struct source *right,
-				struct conjunct *on)
+static struct join_tree *left_join(struct block *b, struct join_tree *left, struct join_tree *right,
+				   struct conjunct *on)
 {
-	struct source *join = block_join(b, SOURCE_LEFT, left, right);
+	struct join_tree *join = block_join(b, SOURCE_LEFT, left, right);
 
 	if (join)
 		join->on = on;
 	return join;
 }
 
-static struct source *flatten(struct block *b, struct source *join);
+static struct join_tree *flatten(struct block *b, struct join_tree *join);
 
-static struct source *chain(struct side *f, struct source *left)
+static struct join_tree *chain(struct nullable_side *f, struct join_tree *left)
 {
 	struct block *b = f->b;
 	struct emit *m = b->m;
@@ -306,9 +306,9 @@ static struct source *chain(struct side *f, struct source *left)
 }
 
 /* Returns what replaces the LEFT JOIN. */
-static struct source *flatten(struct block *b, struct source *join)
+static struct join_tree *flatten(struct block *b, struct join_tree *join)
 {
-	struct side f = {.b = b};
+	struct nullable_side f = {.b = b};
 
 	if (block_is_base(join->right->table))
 		return join;
@@ -319,14 +319,14 @@ static struct source *flatten(struct block *b, struct source *join)
 		return join;
 	}
 	optimizer_note(b->m, f.merged_n ? RULE_MERGE_DERIVED : RULE_FLATTEN_JOIN);
-	struct source *all = chain(&f, join->left);
+	struct join_tree *all = chain(&f, join->left);
 	return all ? all : join;
 }
 
 /* It stays out of parentheses, which hide the rowids within them. */
-static bool flatten_all(struct block *b, struct source **at)
+static bool flatten_all(struct block *b, struct join_tree **at)
 {
-	struct source *s = *at;
+	struct join_tree *s = *at;
 
 	if (s->table)
 		return false;

@@ -15,7 +15,8 @@ static const struct scope_table *identified_table(const struct block *b, const s
 }
 
 /* Adds the tables of which the known ones determine at most one row. */
-static uint64_t determined(const struct source *s, const struct conjuncts *filters, uint64_t known)
+static uint64_t determined(const struct join_tree *s, const struct conjuncts *filters,
+			   uint64_t known)
 {
 	if (!s->table) {
 		struct conjuncts on = {0};

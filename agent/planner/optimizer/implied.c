@@ -3,6 +3,7 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/optimizer/searches.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/rules/hidden.h"
 #include "common/mysql/number.h"
@@ -145,7 +146,7 @@ static const struct term *own_conditions(struct emit *m, const struct conjuncts 
 }
 
 /* The condition that finds the table's rows for `expression = other`; or NULL. */
-static const struct term *lookup(struct emit *m, const struct source *s,
+static const struct term *lookup(struct emit *m, const struct join_tree *s,
 				 const struct conjuncts *all, const struct conjunct *c,
 				 uint64_t known)
 {
@@ -231,7 +232,7 @@ static bool is_searched(struct emit *m, const struct conjuncts *all, const struc
 	return false;
 }
 
-static void index_expression(struct block *b, const struct source *s, struct source *join,
+static void index_expression(struct block *b, const struct join_tree *s, struct join_tree *join,
 			     uint64_t known)
 {
 	bool outer = join && join->kind == SOURCE_LEFT;
@@ -265,6 +266,27 @@ static void index_expression(struct block *b, const struct source *s, struct sou
  * column. */
 void rule_expression_join(struct block *b)
 {
-	for (struct source *s = b->from; !s->table; s = s->left)
+	for (struct join_tree *s = b->from; !s->table; s = s->left)
 		index_expression(b, s->right, s, block_tables(s->left));
+}
+
+/* --- rare values --- */
+
+/* SQLite reads all rows for `a <> 5`, NOT IN and IS NOT NULL, which is best unless they are rare.
+ * So their search is added if it wins. A correlated subquery has better keys. */
+void rule_rare_values(struct block *b)
+{
+	if (!searches_may_overlook(b) || term_tables(b->m, b->where_clause) & b->outer_tables)
+		return;
+
+	const struct key_searches *all = searches_of(b);
+	for (unsigned i = 0; i < all->n && !all->unique; i++) {
+		struct conjunct *c = all->of[i].overlooked;
+		uint32_t keys = c && !c->has_search ? searches_enter_own(b) : 0;
+		if (!keys)
+			continue;
+		c->has_search = true;
+		block_restrict(all->of[i].block, searches_if_won(b, all, keys, i));
+		optimizer_note(b->m, RULE_RARE_VALUES);
+	}
 }

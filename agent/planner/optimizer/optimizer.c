@@ -31,7 +31,7 @@ bool optimizer_is_on(const struct emit *m)
 	       !m->assigned_n;
 }
 
-static unsigned count_conjuncts(const struct conjunct *list, const struct source *s)
+static unsigned count_conjuncts(const struct conjunct *list, const struct join_tree *s)
 {
 	unsigned n =
 		s->table ? 0 : count_conjuncts(s->on, s->left) + count_conjuncts(NULL, s->right);
@@ -74,7 +74,7 @@ void optimizer_run(struct block *b, bool repeatable)
 }
 
 const struct term *optimizer_run_change(struct emit *m, struct block *b, const struct term *test,
-					struct effects before)
+					struct side_effects before)
 {
 	block_set_where(m, b, test);
 	optimizer_run(b, block_had_no_effects(m, before));

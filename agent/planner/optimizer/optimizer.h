@@ -57,7 +57,7 @@ bool optimizer_is_on(const struct emit *m);
 void optimizer_run(struct block *b, bool repeatable);
 /* The same for an UPDATE or DELETE, whose `test` follows WHERE. Returns the new one. */
 const struct term *optimizer_run_change(struct emit *m, struct block *b, const struct term *test,
-					struct effects before);
+					struct side_effects before);
 /* Records in the plan that the rule has changed the statement. */
 void optimizer_note(struct emit *m, enum optimizer_rule rule);
 /* Appends the names of the rules in plan.rewrites, separated by commas. */
@@ -77,8 +77,6 @@ const char *rule_merge_cte(struct emit *m, const struct scope_cte *c, unsigned u
 /* pushdown.c */
 void rule_push_condition(struct block *b);
 void rule_push_join_key(struct block *b);
-/* searches.c */
-void rule_rare_values(struct block *b);
 /* subqueries.c */
 void rule_exists_to_in(struct block *b);
 void rule_correlate_in(struct block *b);
@@ -87,6 +85,7 @@ void rule_row_not_in(struct block *b);
 void rule_expression_join(struct block *b);
 void rule_binary_search(struct block *b);
 void rule_generated_column(struct block *b);
+void rule_rare_values(struct block *b);
 /* grouping.c */
 void rule_drop_grouping(struct block *b);
 

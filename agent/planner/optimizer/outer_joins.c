@@ -70,7 +70,7 @@ static uint64_t rejected_by(struct emit *m, const struct conjunct *c)
 }
 
 /* `above`: the tables whose rows of NULLs are discarded by the conditions above the source. */
-static bool make_inner(struct emit *m, struct source *s, uint64_t above)
+static bool make_inner(struct emit *m, struct join_tree *s, uint64_t above)
 {
 	if (s->table)
 		return false;
@@ -84,7 +84,7 @@ static bool make_inner(struct emit *m, struct source *s, uint64_t above)
 	return make_inner(m, s->right, outer ? own : above | own) || changed;
 }
 
-static bool has_left_join(const struct source *s)
+static bool has_left_join(const struct join_tree *s)
 {
 	return !s->table &&
 	       (s->kind == SOURCE_LEFT || has_left_join(s->left) || has_left_join(s->right));
@@ -107,7 +107,7 @@ void rule_inner_join(struct block *b)
 
 /* Is it `t.a IS NULL`, for a column that is NULL only if the join found no row? For a date, it
  * would also match 0000-00-00. */
-static bool wants_no_match(struct emit *m, const struct conjunct *c, const struct source *join)
+static bool wants_no_match(struct emit *m, const struct conjunct *c, const struct join_tree *join)
 {
 	const struct ast *x = c->x;
 
@@ -124,7 +124,7 @@ static bool wants_no_match(struct emit *m, const struct conjunct *c, const struc
 	return not_null;
 }
 
-static bool seeks_many_rows(const struct source *join)
+static bool seeks_many_rows(const struct join_tree *join)
 {
 	bool seeks = false;
 
@@ -143,7 +143,7 @@ void rule_anti_join(struct block *b)
 {
 	struct emit *m = b->m;
 
-	for (struct source *s = b->from; !s->table; s = s->left) {
+	for (struct join_tree *s = b->from; !s->table; s = s->left) {
 		const struct conjunct *c = b->where;
 		if (s->kind != SOURCE_LEFT || !block_is_base(s->right->table))
 			continue;

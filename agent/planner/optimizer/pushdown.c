@@ -8,13 +8,13 @@
 #include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/query/select.h"
 
-struct target {
+struct receiver {
 	struct block *b, *inner;
 	const struct scope_table *table;
 	struct conjuncts conditions; /* a row of the table that fails one has no effect */
 };
 
-typedef void pusher(const struct target *t);
+typedef void pusher(const struct receiver *t);
 
 static struct block *receiving_block(const struct scope_table *t)
 {
@@ -37,7 +37,7 @@ static bool is_group_key(const struct block *inner, struct base c)
 }
 
 /* The item that `x` names as a column of the target, if it can be restricted; or NULL. */
-static const struct ast *item_named(const struct target *t, const struct scope *scope,
+static const struct ast *item_named(const struct receiver *t, const struct scope *scope,
 				    const struct ast *x, struct base *ret_origin)
 {
 	const struct scope_table *table = NULL;
@@ -57,7 +57,7 @@ static const struct ast *item_named(const struct target *t, const struct scope *
 		       : NULL;
 }
 
-static void push_into(struct block *b, const struct source *s, const struct source *join,
+static void push_into(struct block *b, const struct join_tree *s, const struct join_tree *join,
 		      pusher *push)
 {
 	if (!s->table) {
@@ -67,7 +67,7 @@ static void push_into(struct block *b, const struct source *s, const struct sour
 		return;
 	}
 
-	struct target t = {.b = b, .inner = receiving_block(s->table), .table = s->table};
+	struct receiver t = {.b = b, .inner = receiving_block(s->table), .table = s->table};
 	if (!t.inner)
 		return;
 	/* WHERE may want the row of NULLs that a missing group leaves in a LEFT JOIN. */
@@ -91,7 +91,7 @@ static bool is_operator(const struct ast *x, struct base c, bool groups)
 }
 
 struct translation {
-	const struct target *t;
+	const struct receiver *t;
 	const struct scope *scope; /* of the condition */
 	bool indexed;		   /* some column is */
 };
@@ -129,7 +129,7 @@ static struct ast *translate(struct translation *to, const struct ast *x)
 	return copy;
 }
 
-static void push_conditions(const struct target *t)
+static void push_conditions(const struct receiver *t)
 {
 	struct emit *m = t->b->m;
 	bool pushed = false;
@@ -167,11 +167,11 @@ void rule_push_condition(struct block *b)
 
 /* --- join keys --- */
 
-static const struct source *find_required(const struct source *s, const struct scope_table *t)
+static const struct join_tree *find_required(const struct join_tree *s, const struct scope_table *t)
 {
 	if (s->table)
 		return s->table == t ? s : NULL;
-	const struct source *found = find_required(s->left, t);
+	const struct join_tree *found = find_required(s->left, t);
 	return found || s->kind == SOURCE_LEFT ? found : find_required(s->right, t);
 }
 
@@ -179,7 +179,7 @@ static const struct source *find_required(const struct source *s, const struct s
  */
 static const struct term *few_values(struct block *b, struct base c)
 {
-	const struct source *source = find_required(b->from, c.table);
+	const struct join_tree *source = find_required(b->from, c.table);
 	struct emit *m = b->m;
 	struct term *tests = term_list(m, " AND ");
 	struct conjuncts filters;
@@ -199,7 +199,7 @@ static const struct term *few_values(struct block *b, struct base c)
 		       : NULL;
 }
 
-static void push_join_keys(const struct target *t)
+static void push_join_keys(const struct receiver *t)
 {
 	struct emit *m = t->b->m;
 

@@ -1,7 +1,6 @@
 #include "agent/planner/optimizer/searches.h"
 
 #include "agent/planner/expr/compare.h"
-#include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
 
@@ -13,7 +12,7 @@ static const struct term *rarely(struct emit *m, const struct term *condition)
 	return TERM(m, "likelihood(%,1e-4)", condition);
 }
 
-static void add(struct searches *all, struct search s)
+static void add(struct key_searches *all, struct key_search s)
 {
 	if (all->n < HINT_KEYS_MAX)
 		all->of[all->n++] = s;
@@ -21,7 +20,7 @@ static void add(struct searches *all, struct search s)
 
 /* --- keys --- */
 
-static void add_keys(struct block *b, const struct conjuncts *filters, struct searches *all)
+static void add_keys(struct block *b, const struct conjuncts *filters, struct key_searches *all)
 {
 	uint64_t optional = block_optional_tables(b->from);
 	uint32_t covered = 0;
@@ -42,14 +41,14 @@ static void add_keys(struct block *b, const struct conjuncts *filters, struct se
 			for (uint32_t i = 0; i < bounds.n; i++)
 				if (r.bounds >> i & 1)
 					term_add(b->m, tests, rarely(b->m, filters->of[i]->term));
-			add(all, (struct search){b, one->on, TERM(b->m, "(%)", tests), NULL});
+			add(all, (struct key_search){b, one->on, TERM(b->m, "(%)", tests), NULL});
 		}
 	}
 }
 
 /* --- <>, NOT IN, IS NOT NULL and OR --- */
 
-struct finder {
+struct search_finder {
 	struct select s; /* with the conjunct's scope */
 	struct base on;	 /* all conditions are on its table */
 	unsigned conditions_n;
@@ -120,7 +119,7 @@ static const struct term *search_excluding(struct emit *m, struct base c, const 
 
 /* A condition that follows from x, and whose rows indexes find; or NULL. Leaving out a part of an
  * AND only adds rows, but an OR needs all of its parts. */
-static const struct term *search_for(struct finder *f, const struct ast *x)
+static const struct term *search_for(struct search_finder *f, const struct ast *x)
 {
 	struct emit *m = f->s.m;
 
@@ -147,9 +146,9 @@ static const struct term *search_for(struct finder *f, const struct ast *x)
 	return excludes ? search_excluding(m, c, x) : rarely(m, compare_where(m, x).term);
 }
 
-static void add_other(struct block *b, struct conjunct *c, struct searches *all)
+static void add_other(struct block *b, struct conjunct *c, struct key_searches *all)
 {
-	struct finder f = {.s = block_as_select(b)};
+	struct search_finder f = {.s = block_as_select(b)};
 	const struct scope *scope = b->m->scope;
 
 	f.s.scope = block_scope_of(c);
@@ -160,7 +159,7 @@ static void add_other(struct block *b, struct conjunct *c, struct searches *all)
 	 * there. */
 	bool overlooked = f.excludes || !b->from->table;
 	if (term && !(f.on.table->bit & block_optional_tables(b->from)))
-		add(all, (struct search){b, f.on, term, overlooked ? c : NULL});
+		add(all, (struct key_search){b, f.on, term, overlooked ? c : NULL});
 }
 
 static bool is_other(const struct conjunct *c)
@@ -171,7 +170,7 @@ static bool is_other(const struct conjunct *c)
 
 /* --- all --- */
 
-static void add_views(const struct source *s, struct searches *all)
+static void add_views(const struct join_tree *s, struct key_searches *all)
 {
 	if (!s->table) {
 		add_views(s->left, all);
@@ -181,16 +180,17 @@ static void add_views(const struct source *s, struct searches *all)
 	}
 
 	struct block *inner = block_of_table(s->table);
-	const struct searches *own = inner && select_merges(inner->x) ? searches_of(inner) : NULL;
+	const struct key_searches *own =
+		inner && select_merges(inner->x) ? searches_of(inner) : NULL;
 	for (unsigned i = 0; own && i < own->n; i++)
 		add(all, own->of[i]);
 	all->unique |= own && own->unique;
 }
 
-const struct searches *searches_of(struct block *b)
+const struct key_searches *searches_of(struct block *b)
 {
-	static const struct searches none;
-	struct searches *all = b->searches ? NULL : emit_memory(b->m, sizeof *all);
+	static const struct key_searches none;
+	struct key_searches *all = b->searches ? NULL : emit_memory(b->m, sizeof *all);
 	struct conjuncts filters;
 
 	if (!all)
@@ -204,7 +204,7 @@ const struct searches *searches_of(struct block *b)
 	return b->searches = all;
 }
 
-uint32_t searches_enter(struct block *b, const struct searches *s)
+uint32_t searches_enter(struct block *b, const struct key_searches *s)
 {
 	struct select select = block_as_select(b);
 	struct emit *m = b->m;
@@ -216,7 +216,7 @@ uint32_t searches_enter(struct block *b, const struct searches *s)
 		b->race.query = m->names++;
 		b->race.rows = block_rows_read(b);
 	}
-	for (const struct search *one = s->of; one < s->of + s->n; one++)
+	for (const struct key_search *one = s->of; one < s->of + s->n; one++)
 		block_restrict(one->block, hint_counted(m, one->on, b->race.query, b->race.keys_n++,
 							b->race.rows, one->term));
 	return ((1u << s->n) - 1) << first;
@@ -229,13 +229,13 @@ uint32_t searches_enter_own(struct block *b)
 	return b->race.own_keys;
 }
 
-const struct term *searches_if_won(const struct block *b, const struct searches *s, uint32_t keys,
-				   unsigned i)
+const struct term *searches_if_won(const struct block *b, const struct key_searches *s,
+				   uint32_t keys, unsigned i)
 {
 	return hint_if_few(b->m, s->of[i].on, b->race.query, (keys & -keys) << i, s->of[i].term);
 }
 
-static bool may_overlook(const struct block *b)
+bool searches_may_overlook(const struct block *b)
 {
 	struct conjuncts filters;
 	bool may = false;
@@ -244,23 +244,4 @@ static bool may_overlook(const struct block *b)
 	for (uint32_t i = 0; i < filters.n; i++)
 		may |= is_other(filters.of[i]);
 	return may;
-}
-
-/* SQLite reads all rows for `a <> 5`, NOT IN and IS NOT NULL, which is best unless they are rare.
- * So their search is added if it wins. A correlated subquery has better keys. */
-void rule_rare_values(struct block *b)
-{
-	if (!may_overlook(b) || term_tables(b->m, b->where_clause) & b->outer_tables)
-		return;
-
-	const struct searches *all = searches_of(b);
-	for (unsigned i = 0; i < all->n && !all->unique; i++) {
-		struct conjunct *c = all->of[i].overlooked;
-		uint32_t keys = c && !c->has_search ? searches_enter_own(b) : 0;
-		if (!keys)
-			continue;
-		c->has_search = true;
-		block_restrict(all->of[i].block, searches_if_won(b, all, keys, i));
-		optimizer_note(b->m, RULE_RARE_VALUES);
-	}
 }

@@ -11,7 +11,7 @@
 #include "agent/planner/optimizer/block.h"
 #include "common/mysql/hint.h"
 
-struct search {
+struct key_search {
 	struct block *block; /* that has the table: the one searched, or a view that it merges */
 	struct base on;
 	/* A condition on that table alone, which follows from the block's. It claims to be rare. */
@@ -20,21 +20,23 @@ struct search {
 	struct conjunct *overlooked;
 };
 
-struct searches {
-	struct search of[HINT_KEYS_MAX];
+struct key_searches {
+	struct key_search of[HINT_KEYS_MAX];
 	unsigned n;
 	bool unique; /* one finds at most a row for each of its values */
 };
 
 /* Never NULL. */
-const struct searches *searches_of(struct block *b);
+const struct key_searches *searches_of(struct block *b);
 /* Enters the searches into the race of `b`, and returns a bit for each; the lowest is that of the
  * first. 0: there are none, or they cannot take part. */
-uint32_t searches_enter(struct block *b, const struct searches *s);
+uint32_t searches_enter(struct block *b, const struct key_searches *s);
 /* The same for the block's own, once. */
 uint32_t searches_enter_own(struct block *b);
 /* The i-th search's term if it wins, and else true. `keys` is from searches_enter(). */
-const struct term *searches_if_won(const struct block *b, const struct searches *s, uint32_t keys,
-				   unsigned i);
+const struct term *searches_if_won(const struct block *b, const struct key_searches *s,
+				   uint32_t keys, unsigned i);
+/* A cheap test whether any search could be `overlooked`. */
+bool searches_may_overlook(const struct block *b);
 
 #endif

@@ -108,7 +108,7 @@ static const struct term *implied_by(struct correlation c, unsigned depth, struc
 /* A condition by which keys find the subquery's rows, or those of one within it; or NULL. */
 static const struct term *search_of(struct block *sub, unsigned depth, struct contest *contest)
 {
-	const struct searches *all = searches_of(sub);
+	const struct key_searches *all = searches_of(sub);
 	struct term *tests = term_list(sub->m, " AND ");
 
 	if (!all->n) {
@@ -177,7 +177,7 @@ void rule_exists_to_in(struct block *b)
 /* --- from the outer row to the subquery --- */
 
 /* Makes the outer table visible in the subquery. */
-static bool unhide(struct block *sub, const struct source *s, const struct scope_table *outer)
+static bool unhide(struct block *sub, const struct join_tree *s, const struct scope_table *outer)
 {
 	if (!s->table)
 		return unhide(sub, s->left, outer) && unhide(sub, s->right, outer);
@@ -196,7 +196,7 @@ static void correlate_all(struct block *b, const struct contest *inherited);
 static bool has_few_rows(struct block *b, struct block *sub, const struct ast *x, struct base outer,
 			 struct contest *ret_contest)
 {
-	const struct searches *own = searches_of(b), *inner = searches_of(sub);
+	const struct key_searches *own = searches_of(b), *inner = searches_of(sub);
 
 	*ret_contest = (struct contest){.b = b};
 	if (own->unique)

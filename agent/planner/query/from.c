@@ -16,7 +16,7 @@ struct from_part {
 	struct scope_table *first; /* and all behind it */
 	struct scope_seen *seen;
 	uint32_t seen_n;
-	struct source *source; /* for the optimizer; NULL: it cannot use this part */
+	struct join_tree *source; /* for the optimizer; NULL: it cannot use this part */
 };
 
 struct from {
@@ -116,7 +116,7 @@ static struct from_part named(struct from *f, const struct plan_columns *columns
 	struct scope_table *t = scope_of_columns(f->m, columns, alias);
 
 	avoid_hiding(f, t);
-	struct source *source = block_table(f->scope->block, t, term);
+	struct join_tree *source = block_table(f->scope->block, t, term);
 	struct from_part p = add(f, t, t ? TERM(f->m, "% AS %", term, scope_alias(f->m, t)) : NULL);
 	p.source = source;
 	return p;
@@ -217,7 +217,7 @@ static struct from_part stored(struct from *f, const struct ast *x, struct slice
 		table->as = term_print(m, TERM(m, "%.%", table->database, table->name));
 	}
 	avoid_hiding(f, table);
-	struct source *for_block = block_table(f->scope->block, table, term);
+	struct join_tree *for_block = block_table(f->scope->block, table, term);
 	if (table->as.n || expands || unborn || nested || alias.n)
 		term = TERM(m, "% AS %", term, scope_alias(m, table));
 	scope_keep_numbers(table, &selected);

@@ -95,7 +95,7 @@ static const struct term *with_clause(struct emit *m, const struct ast *whole, b
 		/* In SQLite, ORDER BY would control the order of the recursion itself. */
 		if (c->recursive && ast_find(c->query, AST_ORDER))
 			emit_uncovered(m);
-		struct effects effects = block_watch_effects(m);
+		struct side_effects effects = block_watch_effects(m);
 		const struct term *query =
 			queries_resolve_apart(m, c->query, c->names, m->scope, true, &c->columns);
 		c->repeatable = block_had_no_effects(m, effects) && !m->scope;

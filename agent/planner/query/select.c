@@ -284,7 +284,7 @@ static const struct term *resolve_parts(struct select *s)
 	struct emit *m = s->m;
 	const struct view_rows *rows = m->view_rows;
 	struct block *block = tables && !rows ? block_new(m, s->x, &s->scope) : NULL;
-	struct effects effects = block_watch_effects(m);
+	struct side_effects effects = block_watch_effects(m);
 	const struct term *from =
 		tables && tables->first ? from_resolve(m, tables, &s->scope) : NULL;
 

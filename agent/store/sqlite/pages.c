@@ -26,8 +26,8 @@ struct cache_page {
 };
 
 /* The first line of a block; pages follow. */
-struct block {
-	struct block *next;
+struct page_block {
+	struct page_block *next;
 };
 
 struct cache {
@@ -44,7 +44,7 @@ struct cache {
 	uint32_t chains_n;	/* a power of two */
 	struct cache_page ring; /* of the unpinned: `older` is the newest, `newer` the oldest */
 	struct cache_page *spare;
-	struct block *blocks;
+	struct page_block *blocks;
 };
 
 static thread_local unsigned override_kib;
@@ -101,7 +101,7 @@ static bool add_block(struct cache *c)
 
 	if (!memory)
 		return false;
-	struct block *b = (struct block *)(void *)memory;
+	struct page_block *b = (struct page_block *)(void *)memory;
 	b->next = c->blocks;
 	c->blocks = b;
 	while (n-- > 0)
@@ -357,7 +357,7 @@ static void on_destroy(sqlite3_pcache *cache)
 
 	on_truncate(cache, 0);
 	free_spare(c);
-	for (struct block *b = c->blocks, *next; b; b = next) {
+	for (struct page_block *b = c->blocks, *next; b; b = next) {
 		next = b->next;
 		munmap(b, BLOCK_BYTES);
 	}
