@@ -265,7 +265,7 @@ CASES = {
         (FIRES, "SELECT id FROM job WHERE state NOT IN ('DONE', 'sent')", "1 2 3"),
         (FIRES, "SELECT id FROM sale WHERE code IS NOT NULL", "10 11 12 13"),
         (MAY, "SELECT id FROM job WHERE " + " AND ".join(f"tries <> {i}" for i in range(900)), "1"),
-        (MUST_NOT, "SELECT id FROM job WHERE tries <> 0 OR id = 10", "1 10 2 3 5"),
+        (FIRES, "SELECT id FROM job WHERE tries <> 0 OR id = 10", "1 10 2 3 5"),
     ],
     "binary_search": [
         (FIRES, "SELECT id FROM buyer WHERE name = BINARY 'Ann'", "2"),
