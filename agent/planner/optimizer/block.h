@@ -13,6 +13,7 @@
 
 #include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/bounds.h"
+#include "common/mysql/hint.h"
 
 #define CONJUNCTS_MAX 32
 
@@ -28,7 +29,7 @@ struct conjunct {
 	/* If it is `a = b`, and their values are equal exactly when their index keys are. These are
 	 * columns of base tables, possibly seen through a view or derived table. */
 	struct base link[2];
-	bool has_search, was_pushed; /* rule_rare_values() and rule_push_condition() have used it */
+	bool was_pushed; /* by rule_push_condition() */
 };
 
 struct conjuncts {
@@ -70,6 +71,7 @@ struct block {
 		unsigned query, keys_n;
 		uint32_t own_keys;
 		int64_t rows;
+		struct term *counted[HINT_KEYS_MAX]; /* a slot for each key */
 	} race;
 	struct block *subqueries, *next; /* those directly within its conditions and items */
 };

@@ -276,17 +276,13 @@ void rule_expression_join(struct block *b)
  * So their search is added if it wins. A correlated subquery has better keys. */
 void rule_rare_values(struct block *b)
 {
-	if (!searches_may_overlook(b) || term_tables(b->m, b->where_clause) & b->outer_tables)
+	if (!searches_take_over(b) || term_tables(b->m, b->where_clause) & b->outer_tables)
 		return;
 
 	const struct key_searches *all = searches_of(b);
-	for (unsigned i = 0; i < all->n && !all->unique; i++) {
-		struct conjunct *c = all->of[i].overlooked;
-		uint32_t keys = c && !c->has_search ? searches_enter_own(b) : 0;
-		if (!keys)
-			continue;
-		c->has_search = true;
-		block_restrict(all->of[i].block, searches_if_won(b, all, keys, i));
-		optimizer_note(b->m, RULE_RARE_VALUES);
-	}
+	bool overlooked = false;
+	for (unsigned i = 0; i < all->n; i++)
+		overlooked |= all->of[i].overlooked;
+	if (overlooked && !all->unique)
+		searches_add_overlooked(b, all, searches_enter_own(b));
 }

@@ -6,6 +6,7 @@
  */
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/optimizer/optimizer.h"
+#include "agent/planner/optimizer/searches.h"
 #include "agent/planner/query/select.h"
 
 struct receiver {
@@ -150,11 +151,13 @@ static void push_conditions(const struct receiver *t)
 		return;
 	optimizer_note(m, RULE_PUSH_CONDITION);
 	t->inner->searches = NULL;
-	t->inner->race = (typeof(t->inner->race)){0};
+	if (!t->inner->subqueries)
+		searches_withdraw(t->inner);
 	struct entered entered = block_enter(t->inner);
 	rule_inner_join(t->inner);
 	rule_push_condition(t->inner);
-	rule_rare_values(t->inner);
+	if (!t->inner->race.keys_n)
+		rule_rare_values(t->inner);
 	block_leave(t->inner, entered);
 }
 

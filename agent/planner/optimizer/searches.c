@@ -1,6 +1,7 @@
 #include "agent/planner/optimizer/searches.h"
 
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
 
@@ -41,7 +42,7 @@ static void add_keys(struct block *b, const struct conjuncts *filters, struct ke
 			for (uint32_t i = 0; i < bounds.n; i++)
 				if (r.bounds >> i & 1)
 					term_add(b->m, tests, rarely(b->m, filters->of[i]->term));
-			add(all, (struct key_search){b, one->on, TERM(b->m, "(%)", tests), NULL});
+			add(all, (struct key_search){b, one->on, TERM(b->m, "(%)", tests), false});
 		}
 	}
 }
@@ -114,7 +115,9 @@ static const struct term *search_excluding(struct emit *m, struct base c, const 
 		return beside(m, c, x->first, x->word == S_NE ? value : value->first);
 	return c.column->column->flags & MY_NOT_NULL
 		       ? NULL
-		       : rarely(m, TERM(m, "% IS NOT NULL", scope_term(m, c.table, c.column)));
+		       : TERM(m, "(% AND 1)", /* within OR, SQLite would ignore the likelihood */
+			      rarely(m,
+				     TERM(m, "% IS NOT NULL", scope_term(m, c.table, c.column))));
 }
 
 /* A condition that follows from x, and whose rows indexes find; or NULL. Leaving out a part of an
@@ -146,7 +149,7 @@ static const struct term *search_for(struct search_finder *f, const struct ast *
 	return excludes ? search_excluding(m, c, x) : rarely(m, compare_where(m, x).term);
 }
 
-static void add_other(struct block *b, struct conjunct *c, struct key_searches *all)
+static void add_other(struct block *b, const struct conjunct *c, struct key_searches *all)
 {
 	struct search_finder f = {.s = block_as_select(b)};
 	const struct scope *scope = b->m->scope;
@@ -159,7 +162,7 @@ static void add_other(struct block *b, struct conjunct *c, struct key_searches *
 	 * there. */
 	bool overlooked = f.excludes || !b->from->table;
 	if (term && !(f.on.table->bit & block_optional_tables(b->from)))
-		add(all, (struct key_search){b, f.on, term, overlooked ? c : NULL});
+		add(all, (struct key_search){b, f.on, term, overlooked});
 }
 
 static bool is_other(const struct conjunct *c)
@@ -170,6 +173,13 @@ static bool is_other(const struct conjunct *c)
 
 /* --- all --- */
 
+static struct block *merged_view(const struct scope_table *t)
+{
+	struct block *inner = block_of_table(t);
+
+	return inner && select_merges(inner->x) ? inner : NULL;
+}
+
 static void add_views(const struct join_tree *s, struct key_searches *all)
 {
 	if (!s->table) {
@@ -179,9 +189,8 @@ static void add_views(const struct join_tree *s, struct key_searches *all)
 		return;
 	}
 
-	struct block *inner = block_of_table(s->table);
-	const struct key_searches *own =
-		inner && select_merges(inner->x) ? searches_of(inner) : NULL;
+	struct block *inner = merged_view(s->table);
+	const struct key_searches *own = inner ? searches_of(inner) : NULL;
 	for (unsigned i = 0; own && i < own->n; i++)
 		add(all, own->of[i]);
 	all->unique |= own && own->unique;
@@ -200,7 +209,7 @@ const struct key_searches *searches_of(struct block *b)
 	add_views(b->from, all);
 	for (uint32_t i = 0; i < filters.n && !all->unique; i++)
 		if (is_other(filters.of[i]))
-			add_other(b, (struct conjunct *)filters.of[i], all);
+			add_other(b, filters.of[i], all);
 	return b->searches = all;
 }
 
@@ -216,9 +225,13 @@ uint32_t searches_enter(struct block *b, const struct key_searches *s)
 		b->race.query = m->names++;
 		b->race.rows = block_rows_read(b);
 	}
-	for (const struct key_search *one = s->of; one < s->of + s->n; one++)
-		block_restrict(one->block, hint_counted(m, one->on, b->race.query, b->race.keys_n++,
-							b->race.rows, one->term));
+	for (const struct key_search *one = s->of; one < s->of + s->n; one++) {
+		unsigned key = b->race.keys_n++;
+		const struct term *counted =
+			hint_counted(m, one->on, b->race.query, key, b->race.rows, one->term);
+		b->race.counted[key] = term_slot(m, counted ? counted : term_number(m, 1), 0);
+		block_restrict(one->block, b->race.counted[key]);
+	}
 	return ((1u << s->n) - 1) << first;
 }
 
@@ -235,13 +248,45 @@ const struct term *searches_if_won(const struct block *b, const struct key_searc
 	return hint_if_few(b->m, s->of[i].on, b->race.query, (keys & -keys) << i, s->of[i].term);
 }
 
-bool searches_may_overlook(const struct block *b)
+void searches_add_overlooked(struct block *b, const struct key_searches *s, uint32_t keys)
 {
+	for (unsigned i = 0; i < s->n && keys; i++) {
+		if (!s->of[i].overlooked)
+			continue;
+		block_restrict(s->of[i].block, searches_if_won(b, s, keys, i));
+		optimizer_note(b->m, RULE_RARE_VALUES);
+	}
+}
+
+void searches_withdraw(struct block *b)
+{
+	for (unsigned key = 0; key < b->race.keys_n; key++)
+		term_fill(b->race.counted[key], term_number(b->m, 1));
+	b->race = (typeof(b->race)){0};
+}
+
+/* A view with subqueries keeps its race, which also decides how those run. */
+static bool withdraw_views(const struct join_tree *s)
+{
+	if (!s->table) {
+		bool left = withdraw_views(s->left);
+		return (s->kind != SOURCE_LEFT && withdraw_views(s->right)) || left;
+	}
+
+	struct block *inner = merged_view(s->table);
+	if (!inner || !inner->race.keys_n || inner->subqueries)
+		return false;
+	searches_withdraw(inner);
+	return true;
+}
+
+bool searches_take_over(struct block *b)
+{
+	bool may_overlook = withdraw_views(b->from);
 	struct conjuncts filters;
-	bool may = false;
 
 	block_filters(b, &filters);
 	for (uint32_t i = 0; i < filters.n; i++)
-		may |= is_other(filters.of[i]);
-	return may;
+		may_overlook |= is_other(filters.of[i]);
+	return may_overlook;
 }

@@ -9,15 +9,13 @@
 #define DROVER_AGENT_PLANNER_OPTIMIZER_SEARCHES_H
 
 #include "agent/planner/optimizer/block.h"
-#include "common/mysql/hint.h"
 
 struct key_search {
 	struct block *block; /* that has the table: the one searched, or a view that it merges */
 	struct base on;
 	/* A condition on that table alone, which follows from the block's. It claims to be rare. */
 	const struct term *term;
-	/* The conjunct, if SQLite would not search by it as it is written; or NULL. */
-	struct conjunct *overlooked;
+	bool overlooked; /* SQLite would not search by it as it is written */
 };
 
 struct key_searches {
@@ -33,10 +31,15 @@ const struct key_searches *searches_of(struct block *b);
 uint32_t searches_enter(struct block *b, const struct key_searches *s);
 /* The same for the block's own, once. */
 uint32_t searches_enter_own(struct block *b);
+/* Adds the overlooked ones among the entered searches to their blocks, each if it wins. */
+void searches_add_overlooked(struct block *b, const struct key_searches *s, uint32_t keys);
+/* Cancels the block's race, since the block around it knows a better way to its rows. */
+void searches_withdraw(struct block *b);
 /* The i-th search's term if it wins, and else true. `keys` is from searches_enter(). */
 const struct term *searches_if_won(const struct block *b, const struct key_searches *s,
 				   uint32_t keys, unsigned i);
-/* A cheap test whether any search could be `overlooked`. */
-bool searches_may_overlook(const struct block *b);
+/* Withdraws the races of the views that the block merges, and takes over their searches. Returns
+ * whether any search could be `overlooked`. */
+bool searches_take_over(struct block *b);
 
 #endif

@@ -209,13 +209,28 @@ static bool has_few_rows(struct block *b, struct block *sub, const struct ast *x
 		return true;
 	if (!(ret_contest->keys = searches_enter_own(b)))
 		return false;
-	searches_enter(b, inner);
+	searches_add_overlooked(b, inner, searches_enter(b, inner));
 	return true;
 }
 
 static bool can_be_null(struct outer_column c)
 {
 	return !(c.named.column->flags & c.origin.column->flags & MY_NOT_NULL);
+}
+
+/* Frameworks add `k IS NOT NULL` to the subquery of a NOT IN. */
+static bool can_return_null(const struct block *sub, struct base item)
+{
+	for (const struct conjunct *c = sub->where; c; c = c->next) {
+		const struct ast *x = c->x;
+		if (!x || x->kind != AST_OP || x->word != W_IS || !(x->flags & AST_F_NOT) ||
+		    x->first->next->kind != AST_NULL)
+			continue;
+		struct base tested = block_column(sub->m, c->scope, x->first);
+		if (tested.table == item.table && tested.column == item.column)
+			return false;
+	}
+	return !(item.column->flags & MY_NOT_NULL);
 }
 
 /* The subquery of `a IN (SELECT k …)` needs only a row with k = a. For NOT IN, a row with NULL is
@@ -240,7 +255,7 @@ static void correlate(struct block *b, const struct ast *x, const struct contest
 		return;
 
 	const struct term *equal = TERM(m, "%=%", block_key(m, inner), block_key(m, outer.named));
-	if (negated && !(inner.column->flags & MY_NOT_NULL))
+	if (negated && can_return_null(sub, inner))
 		equal = TERM(m, "(% OR % IS NULL)", equal,
 			     scope_term(m, inner.table, inner.column));
 	sub->probe = TERM(m, " AND % LIMIT 1", equal);
@@ -248,6 +263,8 @@ static void correlate(struct block *b, const struct ast *x, const struct contest
 							    contest.keys, sub->probe)))
 		return;
 	block_restrict(sub, sub->test ? NULL : term_number(m, 1));
+	if (!contest.keys || !sub->subqueries)
+		searches_withdraw(sub);
 	optimizer_note(m, RULE_CORRELATE_IN);
 	correlate_all(sub, &contest);
 }

@@ -8,6 +8,7 @@ from client import Client
 from tree import literal
 
 TIMED_OUT = 3024
+SETTLE_S = .0005  # another process's clock omits a running thread's time, so it must have gone to sleep
 REPEAT_BELOW_S = .1  # the time of a slower query varies too little to matter
 
 # `rows` is None if the query reached the time limit.
@@ -30,6 +31,7 @@ class Server(Client):
         self.require(f'USE {name}')
 
     def processor_s(self):
+        time.sleep(SETTLE_S)
         return time.clock_gettime(self.clock)
 
     def discard(self, sql):
