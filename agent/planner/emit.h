@@ -101,6 +101,7 @@ struct emit {
 	 * like. */
 	unsigned unrepeatable;
 	struct {
+		const struct ast *statement; /* without EXPLAIN */
 		bool on, writes, may_add_subqueries;
 		unsigned tables_n;
 		unsigned merged_n; /* the tables that merging queries of WITH has added */

@@ -20,8 +20,9 @@
  * is that column's quoted name. */
 #define HINT_DENSE "/*?dense "
 /* Encloses SQL to omit if the candidate indexes of a SELECT find fewer rows than the table has. The
- * arguments are that SELECT's number (see HINT_KEY), and optionally a mask of the indexes that
- * count. Releases before 0.5.0 ignore the mask. */
+ * arguments are that SELECT's number (see HINT_KEY); optionally a mask of the indexes that count;
+ * and optionally 1 if their rows must be so few that a join of them with themselves costs no more
+ * than a few scans. Releases before 0.5.0 ignore the optional ones. */
 #define HINT_FEW "/*?few "
 /* Like HINT_FEW, but omitted if each index finds many rows relative to that SELECT's LIMIT. */
 #define HINT_MANY "/*?many "

@@ -69,10 +69,11 @@ struct block {
 	const struct key_searches *searches; /* searches.h; NULL: not known yet */
 	struct {
 		unsigned query, keys_n;
-		uint32_t own_keys;
+		uint32_t own_keys, implied_keys; /* the latter are from rule_exists_to_in() */
 		int64_t rows;
 		struct term *counted[HINT_KEYS_MAX]; /* a slot for each key */
 	} race;
+	bool has_few_rows;		 /* rule_exists_to_in() finds them from a unique key */
 	struct block *subqueries, *next; /* those directly within its conditions and items */
 };
 

@@ -18,6 +18,7 @@ void optimizer_begin(struct emit *m, const struct ast *statement)
 	bool writes =
 		x && (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE);
 	m->optimizer.on = m->c->session->variables->rewrites && x && (writes || ast_is_query(x));
+	m->optimizer.statement = x;
 	m->optimizer.writes = writes;
 	m->optimizer.height = x ? x->height : 0;
 	m->optimizer.may_add_subqueries =

@@ -245,7 +245,12 @@ uint32_t searches_enter_own(struct block *b)
 const struct term *searches_if_won(const struct block *b, const struct key_searches *s,
 				   uint32_t keys, unsigned i)
 {
-	return hint_if_few(b->m, s->of[i].on, b->race.query, (keys & -keys) << i, s->of[i].term);
+	/* SQLite believes that the term is rare, and might search by it in an inner loop. */
+	bool may_repeat =
+		s->of[i].block != b || !b->from->table || b->x != b->m->optimizer.statement;
+
+	return hint_if_few(b->m, s->of[i].on, b->race.query, (keys & -keys) << i, may_repeat,
+			   s->of[i].term);
 }
 
 void searches_add_overlooked(struct block *b, const struct key_searches *s, uint32_t keys)

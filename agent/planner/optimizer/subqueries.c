@@ -166,10 +166,12 @@ void rule_exists_to_in(struct block *b)
 		const struct term *implied = implied_by(correlation, 0, &contest);
 		if (implied && contest.keys)
 			implied = hint_if_few(m, correlation.outer.origin, b->race.query,
-					      contest.keys, implied);
+					      contest.keys, false, implied);
 		if (!implied)
 			continue;
 		block_restrict(b, implied);
+		b->race.implied_keys |= contest.keys;
+		b->has_few_rows |= !contest.keys;
 		optimizer_note(m, RULE_EXISTS_TO_IN);
 	}
 }
@@ -199,7 +201,7 @@ static bool has_few_rows(struct block *b, struct block *sub, const struct ast *x
 	const struct key_searches *own = searches_of(b), *inner = searches_of(sub);
 
 	*ret_contest = (struct contest){.b = b};
-	if (own->unique)
+	if (own->unique || (b->has_few_rows && !inner->unique))
 		return true;
 	if (inner->unique)
 		return false;
@@ -207,7 +209,7 @@ static bool has_few_rows(struct block *b, struct block *sub, const struct ast *x
 	 */
 	if (!inner->n && block_rows_read(b) && (x->flags & AST_F_NOT || !block_is_indexed(outer)))
 		return true;
-	if (!(ret_contest->keys = searches_enter_own(b)))
+	if (!(ret_contest->keys = searches_enter_own(b) | b->race.implied_keys))
 		return false;
 	searches_add_overlooked(b, inner, searches_enter(b, inner));
 	return true;

@@ -181,12 +181,12 @@ const struct term *hint_counted(struct emit *m, struct base c, unsigned query, u
 }
 
 const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, uint32_t keys,
-			       const struct term *condition)
+			       bool very, const struct term *condition)
 {
 	const struct term *names = names_of(m, c);
 
-	return names ? TERM(m, "(" HINT_FEW "% % %*/1 OR " HINT_END "%)", names, query, keys,
-			    condition)
+	return names ? TERM(m, "(" HINT_FEW "% % % %*/1 OR " HINT_END "%)", names, query, keys,
+			    very, condition)
 		     : NULL;
 }
 

@@ -48,9 +48,10 @@ int64_t hint_rows_read(struct select *s, const struct bounds *b);
  * A condition that is always true, but has the store count the rows for `search`. */
 const struct term *hint_counted(struct emit *m, struct base c, unsigned query, unsigned key,
 				int64_t rows, const struct term *search);
-/* `condition` if one of the keys has won with fewer rows than the column's table has; else true. */
+/* `condition` if one of the keys has won with fewer rows than the column's table has; else true.
+ * `very`: with not much more than the square root of that. */
 const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, uint32_t keys,
-			       const struct term *condition);
+			       bool very, const struct term *condition);
 /* Any SQL, which is omitted if there is a race and none of the keys has won. */
 const struct term *hint_unless_many(struct emit *m, struct base c, unsigned query, uint32_t keys,
 				    const struct term *sql);

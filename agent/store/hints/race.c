@@ -8,6 +8,7 @@
 #define FIRST_ROWS 32
 #define GROWTH 8
 #define TABLE_SHARE 8 /* a key that matches over 1/8 of the table saves little */
+#define SCANS_MAX 8
 #define LOSER 0.5
 #define LOSER_TO_ORDER 0.9
 
@@ -88,6 +89,13 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 	return won;
 }
 
+static bool is_few(struct marked *m, const struct hint_mark *k, double rows)
+{
+	double table_rows = (double)estimate_rows(m, k->table, NULL);
+
+	return rows < table_rows && (!mark_number(k, 2) || rows * rows <= SCANS_MAX * table_rows);
+}
+
 /* Decides the query's HINTED_FEW and HINTED_MANY marks from the count of one key. */
 static void tell(struct marked *m, int64_t query, const struct runner *runners, unsigned key)
 {
@@ -99,7 +107,7 @@ static void tell(struct marked *m, int64_t query, const struct runner *runners, 
 		struct race_numbers n = numbers_of(k);
 		int64_t won = n.keys ? winners & n.keys : winners;
 		if (k->kind == HINTED_FEW && n.query == query && won >> key & 1)
-			k->dropped |= runners[key].rows < (double)estimate_rows(m, k->table, NULL);
+			k->dropped |= is_few(m, k, runners[key].rows);
 		if (k->kind == HINTED_MANY && n.query == query)
 			k->dropped = !won;
 	}

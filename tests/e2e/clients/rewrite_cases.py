@@ -226,6 +226,10 @@ CASES = {
         (FIRES, "SELECT id FROM buyer WHERE id IN (1, 4) AND id IN (SELECT buyer FROM sale)", "1"),
         (FIRES, "SELECT id FROM buyer WHERE id IN (1, 4) AND id NOT IN (SELECT buyer FROM sale)", ""),
         (FIRES, "SELECT id FROM sale WHERE id IN (10, 12) AND tries IN (SELECT buyer FROM sale)", "12"),
+        (FIRES, """SELECT id FROM buyer WHERE id IN (1, 4)
+                AND id NOT IN (SELECT buyer FROM sale WHERE buyer IS NOT NULL)""", "4"),
+        (FIRES, """SELECT id FROM buyer WHERE id IN (1, 4)
+                AND id NOT IN (SELECT buyer FROM sale WHERE id IS NOT NULL)""", ""),
         (MUST_NOT, """!UPDATE buyer SET city = 'x' WHERE id IN (1, 4) AND id IN (SELECT buyer FROM sale);
                    SELECT id FROM buyer WHERE city = 'x'""", "1"),
         (MUST_NOT, """!INSERT INTO line SELECT id + 20, id, 3 FROM sale
