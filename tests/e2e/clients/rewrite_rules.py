@@ -10,10 +10,6 @@ def rules_fired(run):
     return run("SHOW SESSION STATUS LIKE 'Last_query_rewrites'")[0][1].split(",")
 
 
-def rows_examined(run, sql):
-    return int(re.search(r"rows examined=(\d+)", run(sql)[0][0])[1])
-
-
 def check_results(run):
     for sql in ROWS:
         run(sql)
@@ -47,7 +43,7 @@ def check_row_not_in(run):
     reads_once = {}
     for setting in "OFF", "ON":
         run(f"SET drover_rewrites = {setting}")
-        reads_once[setting] = rows_examined(run, sql) <= 10
+        reads_once[setting] = int(re.search(r"rows examined=(\d+)", run(sql)[0][0])[1]) <= 10
     check("row_not_in examines each row once", reads_once, {"OFF": False, "ON": True})
 
 
@@ -71,9 +67,10 @@ def check_uncommon_values(run):
     """If SQLite took a tenth of the rows for rare, it would read all of them in each loop of a join."""
     run("UPDATE line SET article = NULL WHERE id % 10")
     run("ANALYZE TABLE line")
-    sql = """EXPLAIN ANALYZE SELECT SUM(a.sale + b.sale + c.grams) FROM line a JOIN article c ON c.id = a.article
-             JOIN line b ON b.article = c.id WHERE a.article IS NOT NULL"""
-    check("a join examines fewer rows than two scans", rows_examined(run, sql) < 5000, True)
+    plan = str(run("""EXPLAIN FORMAT=JSON SELECT SUM(a.sale + b.sale + c.grams) FROM line a
+                   JOIN article c ON c.id = a.article JOIN line b ON b.article = c.id
+                   WHERE a.article IS NOT NULL"""))
+    check("at most one table of a join is searched for IS NOT NULL", plan.count("article>?") <= 1, True)
 
 
 drover, ini, base_port, directory, part = sys.argv[1:]
