@@ -113,6 +113,7 @@ static bool suits_param(const struct plan *d, uint64_t bit, const struct param *
 	       (!(d->bytes_params & bit) || params_suits_bytes(p)) &&
 	       (!(d->date_params & bit) || compare_suits_time(p, false)) &&
 	       (!(d->time_params & bit) || compare_suits_time(p, true)) &&
+	       !(d->no_decimal_params & bit && params_is_decimal(p)) &&
 	       !(d->stringless_params & bit && params_is_string(p)) &&
 	       !((params_is_double(p) ? d->realless_params : d->real_params) & bit) &&
 	       !((params_is_large(p) ? d->no_large_params : d->no_lookalike_params) & bit &&

@@ -254,11 +254,12 @@ struct plan {
 	bool authorized, checked;
 	/* The parameters assumed to be strings, numbers, operands of exact arithmetic, anything but
 	 * blobs that may mean something else (param.h), dates, times, anything but numbers,
-	 * anything but strings, doubles, anything but doubles, anything but large numbers, and
-	 * anything but strings that look like those, by plan_param_bit. */
+	 * anything but strings, doubles, anything but doubles, anything but large numbers,
+	 * anything but strings that look like those, and anything but decimals, by plan_param_bit.
+	 */
 	uint64_t text_params, number_params, sum_params, unambiguous_params, date_params,
 		time_params, bytes_params, stringless_params, real_params, realless_params,
-		no_large_params, no_lookalike_params;
+		no_large_params, no_lookalike_params, no_decimal_params;
 	/* The parameters whose enum param_class it depends on, a bit for each, and these classes.
 	 */
 	uint64_t classed_params;

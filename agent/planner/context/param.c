@@ -37,6 +37,11 @@ bool params_is_double(const struct param *p)
 	return p->value.type != VALUE_NULL && (type == TYPE_DOUBLE || type == TYPE_FLOAT);
 }
 
+bool params_is_decimal(const struct param *p)
+{
+	return (p->type & 0xff) == TYPE_NEWDECIMAL && p->value.type == VALUE_TEXT;
+}
+
 bool params_suits_text(const struct param *p)
 {
 	return p->value.type == VALUE_NULL || params_is_string(p);

@@ -41,7 +41,8 @@ bool params_suits_bytes(const struct param *p);
 bool params_suits_sum(const struct param *p);
 /* Is it a blob only because of a zero byte? */
 bool params_is_text_with_zero(const struct param *p);
-bool params_is_large(const struct param *p); /* a number from 2^63 on: common/mysql/number.h */
+bool params_is_decimal(const struct param *p); /* SQLite gets it as a string */
+bool params_is_large(const struct param *p);   /* a number from 2^63 on: common/mysql/number.h */
 /* A large number, or a string whose bytes happen to be the encoding of one. */
 bool params_looks_large(const struct param *p);
 

@@ -197,6 +197,19 @@ struct typed parameter_as_double(struct emit *m, struct typed t)
 	return real;
 }
 
+struct typed parameter_as_decimal(struct emit *m, struct typed t)
+{
+	if (!is_untyped(m, t) || !emit_may_correct(m))
+		return t;
+
+	const struct param *p = param_of(m, t.node);
+	m->d->no_decimal_params |= plan_param_bit(t.node->number);
+	if (!p || !params_is_decimal(p))
+		return t;
+	m->d->uncacheable = true;
+	return with_meaning(m, p, t);
+}
+
 struct typed parameter_as_number(struct emit *m, struct typed t)
 {
 	if (!is_untyped(m, t) || !m->strict)

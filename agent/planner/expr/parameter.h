@@ -21,6 +21,8 @@ struct typed parameter_as_string(struct emit *m, struct typed t);
 struct typed parameter_stored(struct emit *m, struct typed t, struct my_type column);
 /* What is calculated from a bound double is a double, and is rounded like one. */
 struct typed parameter_as_double(struct emit *m, struct typed t);
+/* Gives a parameter that was sent as a decimal that type, so that JSON gets a number. */
+struct typed parameter_as_decimal(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */
 struct typed parameter_as_number(struct emit *m, struct typed t);
 /* Converts an untyped parameter to a number: for the second ? in `? IN (?, 1)` and the like. */

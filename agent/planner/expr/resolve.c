@@ -367,7 +367,7 @@ struct typed resolve_shown(struct emit *m, const struct ast *x)
 
 struct typed resolve_json(struct emit *m, const struct ast *x)
 {
-	struct typed t = resolve(m, x);
+	struct typed t = parameter_as_decimal(m, resolve(m, x));
 
 	/* JSON also gets the digits that a quotient does not show. */
 	if (t.quotient && t.type.base == MY_DECIMAL && emit_may_correct(m))
