@@ -24,7 +24,10 @@
  * and optionally 1 if their rows must be so few that a join of them with themselves costs no more
  * than a few scans. Releases before 0.5.0 ignore the optional ones. */
 #define HINT_FEW "/*?few "
-/* Like HINT_FEW, but omitted if each index finds many rows relative to that SELECT's LIMIT. */
+/* Like HINT_FEW, but omitted if each index finds many rows relative to that SELECT's LIMIT.
+ * The mask may be followed by the quoted first column of an index of this table. Then it is also
+ * omitted if a search of that index for each of those rows would read more rows than the table has.
+ */
 #define HINT_MANY "/*?many "
 /* Around a condition that is false if its my_match() is 0. The quoted columns follow. */
 #define HINT_WORDS "/*?words "

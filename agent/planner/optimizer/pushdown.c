@@ -111,9 +111,12 @@ static struct ast *translate(struct translation *to, const struct ast *x)
 	copy->next = NULL;
 	if (x->word == W_AND || x->word == W_OR) {
 		struct ast **at = &copy->first;
-		for (x = x->first; x && (*at = translate(to, x)); x = x->next)
+		for (const struct ast *part = x->first; part; part = part->next) {
+			if (!(*at = translate(to, part)))
+				return NULL;
 			at = &(*at)->next;
-		return x ? NULL : copy;
+		}
+		return copy;
 	}
 
 	const struct ast *item = item_named(to->t, to->scope, x->first, &c);

@@ -101,6 +101,7 @@ static struct correlation correlation_of(const struct block *b, const struct ast
 struct contest {
 	struct block *b;
 	uint32_t keys;
+	bool by_limit; /* without keys, its rows are few only if enough of them match */
 };
 
 static const struct term *implied_by(struct correlation c, unsigned depth, struct contest *contest);
@@ -207,8 +208,10 @@ static bool has_few_rows(struct block *b, struct block *sub, const struct ast *x
 		return false;
 	/* A LIMIT makes them few, unless the subquery's values could have found them by an index.
 	 */
-	if (!inner->n && block_rows_read(b) && (x->flags & AST_F_NOT || !block_is_indexed(outer)))
+	if (!inner->n && block_rows_read(b) && (x->flags & AST_F_NOT || !block_is_indexed(outer))) {
+		ret_contest->by_limit = true;
 		return true;
+	}
 	if (!(ret_contest->keys = searches_enter_own(b) | b->race.implied_keys))
 		return false;
 	searches_add_overlooked(b, inner, searches_enter(b, inner));
@@ -261,8 +264,13 @@ static void correlate(struct block *b, const struct ast *x, const struct contest
 		equal = TERM(m, "(% OR % IS NULL)", equal,
 			     scope_term(m, inner.table, inner.column));
 	sub->probe = TERM(m, " AND % LIMIT 1", equal);
-	if (contest.keys && !(sub->probe = hint_unless_many(m, inner, contest.b->race.query,
-							    contest.keys, sub->probe)))
+	bool scans = sub->where || !sub->from->table; /* the first row with the value may not do */
+	if (contest.keys)
+		sub->probe = hint_unless_many(m, inner, contest.b->race.query, contest.keys, scans,
+					      sub->probe);
+	else if (scans && contest.by_limit)
+		sub->probe = hint_unless_dense(m, inner, sub->probe);
+	if (!sub->probe)
 		return;
 	block_restrict(sub, sub->test ? NULL : term_number(m, 1));
 	if (!contest.keys || !sub->subqueries)

@@ -191,11 +191,23 @@ const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, ui
 }
 
 const struct term *hint_unless_many(struct emit *m, struct base c, unsigned query, uint32_t keys,
-				    const struct term *sql)
+				    bool scans, const struct term *sql)
 {
 	const struct term *names = names_of(m, c);
 
-	return names ? TERM(m, HINT_MANY "% % %*/%" HINT_END, names, query, keys, sql) : NULL;
+	if (!names || !fits(c.column->name))
+		return NULL;
+	return TERM(m, HINT_MANY "% % % %*/%" HINT_END, names, query, keys,
+		    scans ? term_name(m, c.column->name) : NULL, sql);
+}
+
+const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql)
+{
+	const struct term *names = names_of(m, c);
+
+	if (!names || !fits(c.column->name))
+		return NULL;
+	return TERM(m, HINT_DENSE "% %*/%" HINT_END, names, term_name(m, c.column->name), sql);
 }
 
 static bool has_extreme(const struct ast *x)

@@ -52,8 +52,12 @@ const struct term *hint_counted(struct emit *m, struct base c, unsigned query, u
  * `very`: with not much more than the square root of that. */
 const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, uint32_t keys,
 			       bool very, const struct term *condition);
-/* Any SQL, which is omitted if there is a race and none of the keys has won. */
+/* Any SQL, which is omitted if there is a race and none of the keys has won. With `scans`, it reads
+ * all rows with one value of the column, and is also omitted if that is too much for each winner.
+ */
 const struct term *hint_unless_many(struct emit *m, struct base c, unsigned query, uint32_t keys,
-				    const struct term *sql);
+				    bool scans, const struct term *sql);
+/* Any SQL, which is omitted if the column has many rows for each value. */
+const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql);
 
 #endif

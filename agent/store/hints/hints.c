@@ -18,8 +18,7 @@ static bool is_dense(const struct marked *m, const struct hint_mark *k)
 {
 	char column[HINT_NAME_MAX];
 
-	return token_name(token_peek(k->arguments, 0), false, column, sizeof column) &&
-	       estimate_rows(m, k->table, column) >= DENSE_ROWS;
+	return mark_name(k, 0, column) && estimate_rows(m, k->table, column) >= DENSE_ROWS;
 }
 
 /* --- words --- */

@@ -26,14 +26,26 @@ void mark_find(struct marked *m)
 	}
 }
 
-int64_t mark_number(const struct hint_mark *k, unsigned place)
+static struct token argument(const struct hint_mark *k, unsigned place)
 {
 	size_t at = 0;
 	struct token t = token_next(k->arguments, &at);
 
 	while (place--)
 		t = token_next(k->arguments, &at);
+	return t;
+}
+
+int64_t mark_number(const struct hint_mark *k, unsigned place)
+{
+	struct token t = argument(k, place);
+
 	return t.kind == TOKEN_OTHER ? number_read_int(t.text) : 0;
+}
+
+bool mark_name(const struct hint_mark *k, unsigned place, char ret[HINT_NAME_MAX])
+{
+	return token_name(argument(k, place), false, ret, HINT_NAME_MAX);
 }
 
 struct slice mark_given(const struct hint_mark *k)

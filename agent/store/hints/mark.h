@@ -33,6 +33,7 @@ struct marked {
 void mark_find(struct marked *m);
 /* The argument at this place, counting from 0 after the alias; 0 if it is no number. */
 int64_t mark_number(const struct hint_mark *k, unsigned place);
+bool mark_name(const struct hint_mark *k, unsigned place, char ret[HINT_NAME_MAX]);
 /* The expression of HINTED_MEMBERS or HINTED_FILTER. */
 struct slice mark_given(const struct hint_mark *k);
 

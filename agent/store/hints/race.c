@@ -96,20 +96,36 @@ static bool is_few(struct marked *m, const struct hint_mark *k, double rows)
 	return rows < table_rows && (!mark_number(k, 2) || rows * rows <= SCANS_MAX * table_rows);
 }
 
-/* Decides the query's HINTED_FEW and HINTED_MANY marks from the count of one key. */
-static void tell(struct marked *m, int64_t query, const struct runner *runners, unsigned key)
+static bool is_worth_searching(struct marked *m, const struct hint_mark *k, double times)
 {
-	int64_t winners = 0;
+	char column[HINT_NAME_MAX];
+
+	return !mark_name(k, 2, column) || times * (double)estimate_rows(m, k->table, column) <=
+						   (double)estimate_rows(m, k->table, NULL);
+}
+
+/* The fewest rows that one of these keys has won with; 0: none has. No keys stand for all. */
+static double fewest_rows(const struct runner *runners, int64_t keys)
+{
+	double rows = 0;
 
 	for (unsigned i = 0; i < HINT_KEYS_MAX; i++)
-		winners |= (runners[i].rows > 0) << i;
+		if ((!keys || keys >> i & 1) && runners[i].rows &&
+		    (!rows || runners[i].rows < rows))
+			rows = runners[i].rows;
+	return rows;
+}
+
+/* Decides the query's HINTED_FEW and HINTED_MANY marks. */
+static void tell(struct marked *m, int64_t query, const struct runner *runners)
+{
 	for (struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
 		struct race_numbers n = numbers_of(k);
-		int64_t won = n.keys ? winners & n.keys : winners;
-		if (k->kind == HINTED_FEW && n.query == query && won >> key & 1)
-			k->dropped |= is_few(m, k, runners[key].rows);
-		if (k->kind == HINTED_MANY && n.query == query)
-			k->dropped = !won;
+		if ((k->kind != HINTED_FEW && k->kind != HINTED_MANY) || n.query != query)
+			continue;
+		double rows = fewest_rows(runners, n.keys);
+		k->dropped = k->kind == HINTED_FEW ? rows && is_few(m, k, rows)
+						   : !rows || !is_worth_searching(m, k, rows);
 	}
 }
 
@@ -128,7 +144,7 @@ static void run_one(struct marked *m, unsigned first, bool *seen)
 			if (n.keys >> key & 1)
 				add_condition(m, &runners[key], &m->marks[i], race.limit);
 	}
-	bool won = run_rounds(m, runners);
+	bool won = run_rounds(m, runners), has_run = false;
 	double loser = won ? LOSER : race.ordered ? LOSER_TO_ORDER : 0;
 	for (struct runner *r = runners; r < runners + HINT_KEYS_MAX; r++) {
 		/* Rounded to a power of two, so that query texts repeat and stay in the cache. */
@@ -137,11 +153,12 @@ static void run_one(struct marked *m, unsigned first, bool *seen)
 			p = LOSER;
 		if (is_in(r) && p && (!r->last->likelihood || p < r->last->likelihood))
 			r->last->likelihood = p;
-		if (is_in(r))
-			tell(m, race.query, runners, (unsigned)(r - runners));
+		has_run |= is_in(r);
 		if (r->last)
 			buf_done(&r->sql);
 	}
+	if (has_run)
+		tell(m, race.query, runners);
 }
 
 void race_run(struct marked *m)

@@ -73,6 +73,18 @@ def check_uncommon_values(run):
     check("at most one table of a join is searched for IS NOT NULL", plan.count("article>?") <= 1, True)
 
 
+def check_dense_keys(run):
+    """Nearly all sales have the same number of tries, so each search for it could read them all."""
+    cases = {"id < 99 AND tries IN (SELECT tries FROM sale WHERE buyer + id < 0)": False,
+             "id < 99 AND tries IN (SELECT tries FROM sale)": True,
+             "id < 99 AND buyer IN (SELECT buyer FROM sale WHERE tries + id < 0)": True,
+             "tries NOT IN (SELECT tries FROM sale WHERE buyer + id > 0) LIMIT 1": False}
+    for sql, is_correlated in cases.items():
+        plan = str(run("EXPLAIN FORMAT=JSON SELECT id FROM sale WHERE " + sql))
+        check(f"the subquery runs {'for each row' if is_correlated else 'once'}: {sql}",
+              "CORRELATED" in plan, is_correlated)
+
+
 drover, ini, base_port, directory, part = sys.argv[1:]
 cluster = Cluster(drover, ini, base_port)
 session = cluster.mysql("main")
@@ -85,3 +97,4 @@ if part == "results":
 else:
     check_plans(session)
     check_uncommon_values(session)
+    check_dense_keys(session)
