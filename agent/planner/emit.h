@@ -100,6 +100,7 @@ struct emit {
 	/* Counts what the optimizer must neither copy nor move: warnings, random values and the
 	 * like. */
 	unsigned unrepeatable;
+	unsigned collated_n; /* comparisons whose collation need not be that of their column */
 	struct {
 		const struct ast *statement; /* without EXPLAIN */
 		bool on, writes, may_add_subqueries;

@@ -53,6 +53,11 @@ static bool is_constant(const struct ast *x)
 	return x->kind == AST_PARAM || (x->height == 0 && x->kind != AST_COLUMN);
 }
 
+static void count_collated(struct emit *m, struct typed a, struct typed b)
+{
+	m->collated_n += !(a.node && a.node->kind == AST_COLUMN && b.node && is_constant(b.node));
+}
+
 /* Whether a quotient that is compared with `t` is first rounded to its displayed digits. Usually it
  * is not, so 1/3*3 is not 1. The exceptions are a subquery, which may have rounded its own
  * quotient, and the column of an equijoin. */
@@ -146,7 +151,10 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	left.settled = rounds_other(m, word, a);
 	left.equated = word == S_EQ || word == S_NULL_SAFE;
 	struct typed right = compare_side(m, b, left);
-	return VALUE(m, t, "(%%%%)", compare_left(m, left, right, sign), sign, right,
+	const struct term *collated = compare_left(m, left, right, sign);
+	if (typed_is_text(a) || typed_is_text(b) || collated != left.term)
+		count_collated(m, a, b);
+	return VALUE(m, t, "(%%%%)", collated, sign, right,
 		     word == S_EQ ? spelling_search(m, a, b) : NULL);
 }
 
@@ -399,6 +407,8 @@ static struct typed in(struct emit *m, const struct ast *x)
 	} else {
 		struct typed value = resolve_raw(m, x->first);
 		struct operands all = resolve_each(m, list->first, NULL, resolve_raw);
+		if (all.n == 1) /* SQLite makes an equality of it */
+			count_collated(m, value, all.of[0]);
 		check_list(m, &value, all,
 			   all.n > 1 ? USE_IN
 			   : negated ? USE_UNEQUAL

@@ -329,6 +329,15 @@ static struct typed joined(struct emit *m, const struct ast *x)
 	return call_length(m, x, parts, VALUE(m, all, "my_concat(%)", call_many(m, parts)));
 }
 
+const struct term *operator_alternative(struct emit *m, const struct ast *x, const struct term *t,
+					unsigned collated_n)
+{
+	bool equates = x->kind == AST_OP && (x->word == S_EQ || x->word == W_IN);
+
+	return equates && m->collated_n > collated_n && !m->function_limit ? TERM(m, "(% AND 1)", t)
+									   : t;
+}
+
 /* The conditions of a chain. SQLite rejects a tree that is too high, so they stand in groups. */
 struct chain {
 	resolver *how;
@@ -349,10 +358,13 @@ static void add_conditions(struct emit *m, struct chain *c, const struct ast *x)
 			c->group = term_list(m, x->word == W_AND ? " AND " : " OR ");
 			term_add(m, c->groups, TERM(m, "(%)", c->group));
 		}
+		unsigned collated_n = m->collated_n;
 		m->guarded += c->n > 1;
 		struct typed t = c->how(m, part);
 		m->guarded -= c->n > 1;
-		term_add(m, c->group, t.term);
+		term_add(m, c->group,
+			 x->word == W_OR ? operator_alternative(m, part, t.term, collated_n)
+					 : t.term);
 		c->not_null &= t.not_null;
 	}
 }

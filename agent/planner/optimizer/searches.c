@@ -1,6 +1,7 @@
 #include "agent/planner/optimizer/searches.h"
 
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/operator.h"
 #include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
@@ -146,7 +147,11 @@ static const struct term *search_for(struct search_finder *f, const struct ast *
 		return NULL;
 	f->on = c;
 	f->excludes |= excludes;
-	return excludes ? search_excluding(m, c, x) : rarely(m, compare_where(m, x).term);
+	if (excludes)
+		return search_excluding(m, c, x);
+	unsigned collated_n = m->collated_n;
+	const struct term *term = rarely(m, compare_where(m, x).term);
+	return operator_alternative(m, x, term, collated_n);
 }
 
 static void add_other(struct block *b, const struct conjunct *c, struct key_searches *all)
