@@ -26,11 +26,33 @@ static uint32_t checksum_at(const struct checksum_file *f)
 	return f->page_bytes - 2 * FIELD_BYTES;
 }
 
+#ifdef __x86_64__
+/* xxHash 0.8.1 returns with the upper halves of the vector registers in use. Until they are
+ * cleared, Intel processors stall at each change between SSE and AVX code, such as a call of
+ * memcpy(). */
+[[gnu::target("avx")]] static void clear_vectors(void)
+{
+	__builtin_ia32_vzeroupper();
+}
+#endif
+
+static uint64_t hash_page(const uint8_t *page, size_t n)
+{
+	if (!XXH3_64bits_dispatch)
+		return XXH3_64bits(page, n);
+
+	uint64_t hash = XXH3_64bits_dispatch(page, n);
+#ifdef __x86_64__
+	if (__builtin_cpu_supports("avx"))
+		clear_vectors();
+#endif
+	return hash;
+}
+
 static uint64_t compute(const struct checksum_file *f, uint32_t number, const uint8_t *page)
 {
 	uint32_t position = htobe32(number);
-	uint64_t contents = XXH3_64bits_dispatch ? XXH3_64bits_dispatch(page, checksum_at(f))
-						 : XXH3_64bits(page, checksum_at(f));
+	uint64_t contents = hash_page(page, checksum_at(f));
 
 	return htobe64(contents ^ XXH3_64bits_withSeed(&position, sizeof position, f->name));
 }
