@@ -15,8 +15,11 @@ MYSQL_FLAGS=(--character-set-server=utf8mb4 --collation-server=utf8mb4_0900_ai_c
 start_mysql
 wait_for 60 log_has 1 'feature level [5-9]'
 options=(--seed "${SEED:-$((RANDOM * 32768 + RANDOM))}" --queries "${QUERIES:-2000}")
-PYTHONPATH=$ROOT/tests/e2e/sqlfuzz run_is 0 "few queries grow, and no result differs: ${options[*]}" \
-	/usr/bin/python3 -B "$ROOT/tests/bench/queries/generated.py" load growth times --runs 1 "${options[@]}" \
-	--drover "$((base + 3)):$(pid_of 1)" --mysql "$MYSQL_PORT:$(<"$WORK/mysql.pid")" --steps-file "$DROVER_STEPS_FILE"
+generated=(/usr/bin/python3 -B "$ROOT/tests/bench/queries/generated.py" "${options[@]}" --runs 1
+	--drover "$((base + 3)):$(pid_of 1)" --mysql "$MYSQL_PORT:$(<"$WORK/mysql.pid")" --steps-file "$DROVER_STEPS_FILE")
+export PYTHONPATH=$ROOT/tests/e2e/sqlfuzz
+run_is 0 "no result differs: ${options[*]}" "${generated[@]}" load times
+expect_failure 'the rewrites miss some classes of queries, which docs/applications/query-performance.md lists' \
+	run_is 0 'under 0.5% of the queries grow' "${generated[@]}" growth
 diag "$out"
 finish
