@@ -45,9 +45,10 @@ struct finder {
 	sqlite3_stmt *stmt; /* has the statement's parameters; NULL: its tables are read in full */
 	struct finder_keys keys;
 	enum finder_role role;
-	bool point;	 /* it looks up one row of each table by a unique key */
-	bool by_rowid;	 /* … and uses no index */
-	bool unfiltered; /* it returns all rows of its only table */
+	bool point;		    /* it looks up one row of each table by a unique key */
+	bool by_rowid;		    /* … and uses no index */
+	bool has_unlocked_subquery; /* one in its WHERE has no finder, so only a guard covers it */
+	bool unfiltered;	    /* it returns all rows of its only table */
 	/* Some of the conditions `column = ?param` that each row of its only table must satisfy. */
 	struct {
 		int column, param;

@@ -28,7 +28,7 @@ struct text_span {
 struct query_core {
 	struct text_span all, list, tables, where, order;
 	bool target, limited, grouped;
-	bool found; /* it has a finder */
+	struct finder *found; /* its finder, if that has a statement */
 };
 
 struct rewriting {
@@ -307,6 +307,58 @@ static void put_condition(struct rewriting *w, struct text_span where)
 	buf_put_text(&w->sql, where.to ? ")" : "");
 }
 
+static bool contains(struct text_span s, uint32_t at)
+{
+	return s.from <= at && at < s.to;
+}
+
+static bool is_parenthesized(const struct rewriting *w, struct text_span s)
+{
+	return is_char(w, s.from, '(') && w->words[s.from].after == s.to && !is_subquery(w, s.from);
+}
+
+/* Is it valid to split the condition at each AND outside of parentheses? */
+static bool splits_at_and(const struct rewriting *w, struct text_span s)
+{
+	static const char *const no_conjunction[] = {"OR", "BETWEEN", "CASE", NULL};
+
+	for (uint32_t at = s.from; at < s.to; at = w->words[at].after)
+		if (is_any(w, at, no_conjunction))
+			return false;
+	return true;
+}
+
+static bool has_subquery(const struct rewriting *w, struct text_span s)
+{
+	while (s.from < s.to && !is_subquery(w, s.from))
+		s.from++;
+	return s.from < s.to;
+}
+
+/* Puts the conditions that select the rows for which the subquery at `word` is run, whatever its
+ * result is. Later subqueries are left out too, or two false ones would hide each other's rows. */
+static void put_earlier_conditions(struct rewriting *w, struct text_span s, uint32_t word,
+				   int depth)
+{
+	if (s.to <= word || !has_subquery(w, s)) {
+		put_condition(w, s);
+		return;
+	}
+	if (depth > DEPTH_MAX || !splits_at_and(w, s))
+		return;
+	for (uint32_t at = s.from; at <= s.to; at = at < s.to ? w->words[at].after : at + 1) {
+		if (at < s.to && !is(w, at, "AND"))
+			continue;
+		struct text_span part = {s.from, at};
+		if (is_parenthesized(w, part))
+			put_earlier_conditions(w, (struct text_span){part.from + 1, part.to - 1},
+					       word, depth + 1);
+		else if (part.to <= word || !has_subquery(w, part))
+			put_condition(w, part);
+		s.from = at + 1;
+	}
+}
+
 /* Sets f->stmt if it can. `limits`: with ORDER BY and LIMIT, and the columns that they may name.
  * `outer`: joined with the core that this one is correlated with; or NULL. */
 static int try_finder(struct rewriting *w, const struct query_core *c, bool limits,
@@ -325,7 +377,9 @@ static int try_finder(struct rewriting *w, const struct query_core *c, bool limi
 		put(w, &w->sql, ",", outer ? c->tables : c->list);
 	buf_put_text(&w->sql, " WHERE 1");
 	put_condition(w, c->where);
-	if (outer)
+	if (outer && contains(outer->where, c->all.from))
+		put_earlier_conditions(w, outer->where, c->all.from, 0);
+	else if (outer)
 		put_condition(w, outer->where);
 	if (limits) {
 		put(w, &w->sql, " ", c->order);
@@ -349,7 +403,7 @@ static void add_equality(const struct rewriting *w, struct text_span s, struct f
 	uint32_t at = s.from + (is_char(w, s.from + 1, '.') ? 2 : 0);
 	char name[NAME_BYTES];
 
-	if (is_char(w, s.from, '(') && w->words[s.from].after == s.to && !is_subquery(w, s.from))
+	if (is_parenthesized(w, s))
 		add_equalities(w, (struct text_span){s.from + 1, s.to - 1}, f, depth + 1);
 	if (at + 3 != s.to || !is_char(w, at + 1, '=') || !w->words[at + 2].param ||
 	    f->equalities_n == FINDER_EQUALITIES_MAX ||
@@ -363,11 +417,8 @@ static void add_equality(const struct rewriting *w, struct text_span s, struct f
 static void add_equalities(const struct rewriting *w, struct text_span s, struct finder *f,
 			   int depth)
 {
-	static const char *const no_conjunction[] = {"OR", "BETWEEN", "CASE", NULL};
-
-	for (uint32_t at = s.from; at < s.to; at = w->words[at].after)
-		if (depth > DEPTH_MAX || is_any(w, at, no_conjunction))
-			return;
+	if (depth > DEPTH_MAX || !splits_at_and(w, s))
+		return;
 	for (uint32_t at = s.from; at < s.to; at = w->words[at].after) {
 		if (is(w, at, "AND")) {
 			add_equality(w, (struct text_span){s.from, at}, f, depth);
@@ -377,23 +428,22 @@ static void add_equalities(const struct rewriting *w, struct text_span s, struct
 	add_equality(w, s, f, depth);
 }
 
-static bool contains(struct text_span s, uint32_t at)
-{
-	return s.from <= at && at < s.to;
-}
-
 static int make_finder(struct rewriting *w, struct query_core *c, struct finder *f, struct err *e)
 {
 	bool exists = c->all.from > 2 && is(w, c->all.from - 2, "EXISTS");
-	const struct query_core *outer = NULL;
+	const struct query_core *outer = NULL, *in_where_of = NULL;
+	bool in_change = false;
 
 	*f = (struct finder){.role = c->target ? FINDER_TARGET : FINDER_SOURCE};
 	for (const struct query_core *other = w->cores; other < c; other++) {
 		if (contains(other->all, c->all.from))
 			outer = other;
 		if (other->found && contains(other->where, c->all.from))
-			f->role = FINDER_CONDITION;
+			in_where_of = other;
+		in_change |= other->target;
 	}
+	if (in_where_of)
+		f->role = FINDER_CONDITION;
 	buf_clear(&w->key_columns);
 	int code = add_tables(w, c->tables, &f->keys, e);
 	if (!code && c->target && c->list.to > c->list.from)
@@ -404,9 +454,12 @@ static int make_finder(struct rewriting *w, struct query_core *c, struct finder 
 		code = try_finder(w, c, true, NULL, f, e);
 	if (!code && !f->stmt)
 		code = try_finder(w, c, false, NULL, f, e);
-	if (!code && !f->stmt && outer && f->role == FINDER_SOURCE)
+	/* The join has no LIMIT, so it could read far more than the statement does. */
+	if (!code && !f->stmt && outer && (!in_where_of || (in_change && !outer->limited)))
 		code = try_finder(w, c, false, outer, f, e);
-	c->found = f->stmt != NULL;
+	c->found = f->stmt ? f : NULL;
+	if (!f->stmt && in_where_of && in_where_of->target)
+		in_where_of->found->has_unlocked_subquery = true;
 	if (w->cores_n == 1 && !w->ctes_n && f->keys.n == 1 && c->tables.to - c->tables.from <= 3)
 		add_equalities(w, c->where, f, 0);
 	return code;

@@ -58,6 +58,13 @@ static bool is_exclusive(const struct claim *k, enum finder_role role)
 	return role == FINDER_TARGET || (is_asked(k, role) && !(k->run->r->sql->flags & SQL_SHARE));
 }
 
+static bool protects(const struct claim *k, const struct finder *f)
+{
+	return f->role == FINDER_TARGET && !f->has_unlocked_subquery
+		       ? k->level == ISOLATION_SERIALIZABLE
+		       : k->protects;
+}
+
 struct children {
 	const struct claim *claim;
 	bool pending; /* another transaction is adding one */
@@ -135,7 +142,10 @@ static bool on_row(void *ctx, uint64_t table, uint64_t row)
 	lock_parents(k, table);
 	k->found_n++;
 	k->found_sum += row;
-	return !k->set->overflowed && !k->failed;
+	/* A join can have far more rows than its tables. Beyond the limit, those are locked whole.
+	 */
+	bool is_enough = k->found_n > WRITE_SET_MAX && k->takes && protects(k, k->finder);
+	return !k->set->overflowed && !k->failed && !is_enough;
 }
 
 /* `takes`: the rows are to be locked. Otherwise the statement only waits for them. */
@@ -179,11 +189,6 @@ static void add_all_tables(struct claim *k, enum write_set_kind kind)
 static enum write_set_kind table_lock(const struct claim *k, enum finder_role role)
 {
 	return is_exclusive(k, role) ? WRITE_SET_LOCKS_TABLE : WRITE_SET_SHARES_TABLE;
-}
-
-static bool protects(const struct claim *k, const struct finder *f)
-{
-	return f->role == FINDER_TARGET ? k->level == ISOLATION_SERIALIZABLE : k->protects;
 }
 
 static bool locks_rows(const struct claim *k, const struct finder *f)

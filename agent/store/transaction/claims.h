@@ -5,8 +5,8 @@
  *
  *   - a locking read locks the rows that it returns, also against new children (parents.h);
  *   - from REPEATABLE READ on, a write shares the rows that its subqueries read;
- *   - both then also protect the absence of other rows (guards.h); at SERIALIZABLE so does the
- *     WHERE of an UPDATE or DELETE;
+ *   - both then also protect the absence of other rows (guards.h); so does the WHERE of an
+ *     UPDATE or DELETE at SERIALIZABLE, or if one of its subqueries has no finder;
  *   - a write that fails or skips rows locks the rows that it matches, and its duplicates
  *     (duplicates.h); a failed step keeps these locks;
  *   - what has no finder, or a very expensive one, is locked by table.
