@@ -16,6 +16,7 @@ struct plan_columns {
 	struct plan_column *columns;
 	uint32_t n;
 	struct select *select; /* the SELECT with these columns; NULL if not a single SELECT */
+	struct select *parts;  /* the list of SELECTs, if it is a plain UNION ALL of them */
 };
 
 /* Which functions expressions may be written with (portable.c). */

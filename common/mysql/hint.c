@@ -2,8 +2,9 @@
 
 #include "common/sql_token.h"
 
-const char *const hint_openings[HINT_KINDS] = {HINT_KEY,   HINT_DENSE,	HINT_FEW,     HINT_MANY,
-					       HINT_WORDS, HINT_TOTALS, HINT_MEMBERS, HINT_FILTER};
+const char *const hint_openings[HINT_KINDS] = {HINT_KEY,     HINT_DENSE,  HINT_FEW,
+					       HINT_MANY,    HINT_WORDS,  HINT_TOTALS,
+					       HINT_MEMBERS, HINT_FILTER, HINT_PROBE};
 
 /* A comment separates tokens, so each leaves a space. */
 void hint_extract(struct slice sql, struct buf *text, struct buf *hints)

@@ -14,7 +14,7 @@
 /* Around a condition that compares a column with constants. The arguments are four numbers: the
  * number of the SELECT, which all its hints share; a mask with a bit for each candidate index that
  * could use this condition; the number of rows after which the query stops, or 0; and 1 if an index
- * has the rows in the wanted order. */
+ * has the rows in the wanted order. A further 1 asks to count even in a small table. */
 #define HINT_KEY "/*?key "
 /* Encloses SQL to omit if an index has many rows for each value of its first column. The argument
  * is that column's quoted name. */
@@ -24,10 +24,7 @@
  * and optionally 1 if their rows must be so few that a join of them with themselves costs no more
  * than a few scans. Releases before 0.5.0 ignore the optional ones. */
 #define HINT_FEW "/*?few "
-/* Like HINT_FEW, but omitted if each index finds many rows relative to that SELECT's LIMIT.
- * The mask may be followed by the quoted first column of an index of this table. Then it is also
- * omitted if a search of that index for each of those rows would read more rows than the table has.
- */
+/* Like HINT_FEW, but omitted if each index finds many rows relative to that SELECT's LIMIT. */
 #define HINT_MANY "/*?many "
 /* Around a condition that is false if its my_match() is 0. The quoted columns follow. */
 #define HINT_WORDS "/*?words "
@@ -44,6 +41,12 @@
  * No outer join makes the table optional. The arguments are the SELECT's number (see HINT_KEY) and
  * the quoted names of the tables that it joins. */
 #define HINT_FILTER "/*?filter "
+/* Encloses the SQL by which a subquery looks only for the partner of one outer row. It is omitted
+ * if listing the subquery is better. The arguments are the outer SELECT's number (see HINT_KEY); a
+ * mask of the indexes that lead to its rows; a mask of those of the subquery; and the quoted column
+ * that is searched, or 0 if its first row with a value will do. If the outer SELECT can stop early,
+ * the quoted names of its table and of the subquery's tables follow. */
+#define HINT_PROBE "/*?probe "
 #define HINT_TRUE "1 OR "
 #define HINT_END "/*?*/"
 
@@ -61,6 +64,7 @@ struct hint {
 		HINTED_TOTALS,
 		HINTED_MEMBERS,
 		HINTED_FILTER,
+		HINTED_PROBE,
 		HINT_KINDS
 	} kind;
 	struct slice arguments;

@@ -76,7 +76,8 @@ static struct typed string(struct emit *m, struct typed given, const struct ast 
 	t.coercion = binary ? 2 : t.coercion;
 	uint32_t length = width(type, 0, longest(given, binary));
 	given = convert_to_text(m, given);
-	m->warns |= typed_is_text(given);
+	bool cuts = type->first && type->first->kind == AST_INTEGER;
+	m->warns |= typed_is_text(given) && (cuts || binary || set || my_type_binary(given.type));
 	if (binary)
 		given = collate_bytes(m, given);
 	else if (set)
@@ -89,9 +90,8 @@ static struct typed string(struct emit *m, struct typed given, const struct ast 
 	if (!binary && c && type->flags & AST_F_BINARY)
 		t.type.collation = collation_of_charset(slice_str(c->charset), true)->id;
 	t.type.length = length;
-	return type->first && type->first->kind == AST_INTEGER
-		       ? VALUE(m, t, "%(%,%)", function, given, length)
-		       : VALUE(m, t, "%(%)", function, given);
+	return cuts ? VALUE(m, t, "%(%,%)", function, given, length)
+		    : VALUE(m, t, "%(%)", function, given);
 }
 
 static struct typed json(struct emit *m, struct typed t)

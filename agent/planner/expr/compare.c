@@ -407,7 +407,7 @@ static struct typed in(struct emit *m, const struct ast *x)
 	} else {
 		struct typed value = resolve_raw(m, x->first);
 		struct operands all = resolve_each(m, list->first, NULL, resolve_raw);
-		if (all.n == 1) /* SQLite makes an equality of it */
+		if (all.n == 1 && !my_type_whole(value.type)) /* SQLite makes an equality of it */
 			count_collated(m, value, all.of[0]);
 		check_list(m, &value, all,
 			   all.n > 1 ? USE_IN

@@ -329,8 +329,10 @@ static struct typed joined(struct emit *m, const struct ast *x)
 	return call_length(m, x, parts, VALUE(m, all, "my_concat(%)", call_many(m, parts)));
 }
 
-const struct term *operator_alternative(struct emit *m, const struct ast *x, const struct term *t,
-					unsigned collated_n)
+/* The resolved condition `x` as a part of an OR. SQLite turns an OR of equalities into IN, with one
+ * collation for all, which this prevents where it matters. `collated_n` is m's from before `x`. */
+static const struct term *alternative(struct emit *m, const struct ast *x, const struct term *t,
+				      unsigned collated_n)
 {
 	bool equates = x->kind == AST_OP && (x->word == S_EQ || x->word == W_IN);
 
@@ -363,8 +365,7 @@ static void add_conditions(struct emit *m, struct chain *c, const struct ast *x)
 		struct typed t = c->how(m, part);
 		m->guarded -= c->n > 1;
 		term_add(m, c->group,
-			 x->word == W_OR ? operator_alternative(m, part, t.term, collated_n)
-					 : t.term);
+			 x->word == W_OR ? alternative(m, part, t.term, collated_n) : t.term);
 		c->not_null &= t.not_null;
 	}
 }

@@ -7,10 +7,6 @@
 struct typed operator_resolve(struct emit *m, const struct ast *x);
 /* a AND b AND c …, a OR b */
 struct typed operator_logic(struct emit *m, const struct ast *x, resolver *how);
-/* The resolved condition `x` as a part of an OR. SQLite turns an OR of equalities into IN, with one
- * collation for all, which this prevents where it matters. `collated_n` is m's from before `x`. */
-const struct term *operator_alternative(struct emit *m, const struct ast *x, const struct term *t,
-					unsigned collated_n);
 struct typed operator_bit_count(struct emit *m, const struct ast *call);
 /* The argument of a bit aggregate. */
 struct typed operator_bits(struct emit *m, const struct ast *x);

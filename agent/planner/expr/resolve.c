@@ -279,7 +279,7 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 		return VALUE(m, t, "(%)",
 			     operands_list(m, resolve_each(m, x->first, NULL, resolve_value)));
 	case AST_EXISTS:
-		return VALUE(m, typed_truth(true), "EXISTS(%)", queries_resolve(m, x->first, NULL));
+		return subquery_exists(m, x->first);
 	case AST_SUBQUERY:
 		return subquery_resolve(m, x);
 	case AST_DEFAULT:

@@ -104,9 +104,19 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 						   .widened = c->merged && c->sent,
 						   .keeps_name = c->merged};
 	}
-	*s = (struct scope_table){
-		.name = alias, .select = all->select, .columns = columns, .columns_n = all->n};
+	*s = (struct scope_table){.name = alias,
+				  .select = all->select,
+				  .parts = all->parts,
+				  .columns = columns,
+				  .columns_n = all->n};
 	return s;
+}
+
+bool scope_has_tables(const struct scope *s)
+{
+	while (s && !s->tables)
+		s = s->outer;
+	return s != NULL;
 }
 
 const struct term *scope_alias(struct emit *m, const struct scope_table *t)

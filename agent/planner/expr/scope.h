@@ -27,6 +27,7 @@ struct scope_table {
 	struct slice as;		    /* its alias in SQLite, if that is not `name` */
 	const struct catalog_table *stored; /* NULL: it is a query */
 	struct select *select;		    /* of a view or query; may be NULL */
+	struct select *parts;		    /* as in struct plan_columns */
 	const struct scope_column *columns;
 	uint32_t columns_n;
 	bool is_row; /* that is being written: dml/assign.h */
@@ -104,6 +105,8 @@ bool scope_is_computed(const struct scope_column *c);
 /* The column of a stored table that it is, also through views and subqueries without UNION;
  * or NULLs. Both arguments may be NULL. */
 struct scope_seen scope_origin(const struct scope_table *t, const struct scope_column *c);
+/* Has it, or one around it, any table? `s` may be NULL. */
+bool scope_has_tables(const struct scope *s);
 /* `alias`: empty, if it has none. */
 struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
 				   struct slice alias);

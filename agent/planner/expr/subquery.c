@@ -89,6 +89,16 @@ struct typed subquery_resolve(struct emit *m, const struct ast *x)
 	return convert_mark(m, VALUE(m, t, "(%)", query));
 }
 
+struct typed subquery_exists(struct emit *m, const struct ast *query)
+{
+	const struct wish wish = {.exists =
+					  query->kind == AST_SELECT && !scope_has_tables(m->scope)};
+	struct plan_columns columns;
+
+	return VALUE(m, typed_truth(true), "EXISTS(%)",
+		     queries_resolve_as(m, query, &wish, &columns));
+}
+
 /* Returns the column as the query has it. */
 static const struct term *unite_json(struct emit *m, struct typed *left, struct typed *right)
 {

@@ -7,6 +7,7 @@
 #include "agent/planner/expr/resolve.h"
 
 struct typed subquery_resolve(struct emit *m, const struct ast *x);
+struct typed subquery_exists(struct emit *m, const struct ast *query);
 /* What is known of a query's column outside of it, without a term. */
 struct typed subquery_column(const struct plan_column *c);
 /* x IN (SELECT …) and x = ANY (SELECT …), x < ALL (SELECT …) */

@@ -283,7 +283,7 @@ int64_t block_rows_read(const struct block *b)
 	struct conjuncts filters;
 	struct bounds bounds;
 
-	if (!b->select || !ast_find(b->x, AST_LIMIT))
+	if (!b->select || !(ast_find(b->x, AST_LIMIT) || b->select->wish.exists))
 		return 0;
 	struct select s = block_as_select(b);
 	block_filters(b, &filters);
@@ -291,11 +291,27 @@ int64_t block_rows_read(const struct block *b)
 	return hint_rows_read(&s, &bounds);
 }
 
-struct block *block_of_table(const struct scope_table *t)
+static struct block *block_of_select(const struct scope_table *t, const struct select *s)
 {
-	struct block *inner = t->select && !t->shared ? t->select->scope.block : NULL;
+	struct block *inner = s && !t->shared ? s->scope.block : NULL;
 
 	return inner && inner->from && inner->where_clause && inner->repeatable ? inner : NULL;
+}
+
+struct block *block_of_table(const struct scope_table *t)
+{
+	return block_of_select(t, t->select);
+}
+
+struct block *block_next_part(const struct scope_table *t, const struct block *previous)
+{
+	const struct select *s = previous ? previous->select->next : t->parts;
+
+	if (!t->parts)
+		return previous ? NULL : block_of_table(t);
+	while (s && !block_of_select(t, s))
+		s = s->next;
+	return block_of_select(t, s);
 }
 
 struct block *block_of_subquery(const struct block *b, const struct ast *query)
@@ -319,7 +335,8 @@ struct base block_column(struct emit *m, const struct scope *scope, const struct
 		c = scope_column(m, s, x, &t);
 	}
 	struct scope_seen origin = scope_origin(t, c);
-	if (!origin.column || !bounds_is_base(origin.column))
+	/* The origin of a LATERAL's column may be a table beside it, which has other rows. */
+	if (!origin.column || c->as.p || !bounds_is_base(origin.column))
 		return (struct base){0};
 	return (struct base){origin.table, origin.column};
 }
@@ -332,6 +349,19 @@ struct base block_group_key(const struct block *b, const struct ast *by)
 	return bounds_base(&s, rollup_key(&s.scope, by));
 }
 
+uint64_t block_grouped_tables(const struct block *b)
+{
+	const struct ast *group = ast_find(b->x, AST_GROUP);
+	uint64_t tables = 0;
+
+	for (const struct ast *by = group ? group->first : NULL; by; by = by->next) {
+		struct base c = block_group_key(b, by);
+		if (block_are_alike(c, c) && block_is_unique(c) && c.column->flags & MY_NOT_NULL)
+			tables |= c.table->bit;
+	}
+	return tables;
+}
+
 static bool is_short_number(struct slice text)
 {
 	for (size_t i = 0; i < text.n; i++)
@@ -340,10 +370,22 @@ static bool is_short_number(struct slice text)
 	return text.n > 0 && text.n <= EXACT_DIGITS;
 }
 
-bool block_is_ordinary(const struct emit *m, struct my_type column, const struct ast *x)
+/* A valid date, the current time, or one of these plus or minus an interval. */
+static bool is_ordinary_moment(const struct ast *x)
 {
 	struct moment read;
 
+	if (x->kind == AST_OP)
+		return (x->word == S_PLUS || x->word == S_MINUS) && x->first->next &&
+		       x->first->next->kind == AST_INTERVAL && bounds_is_constant(x) &&
+		       is_ordinary_moment(x->first);
+	if (x->kind == AST_CALL)
+		return !x->first && bounds_is_constant(x);
+	return x->kind == AST_TEXT && moment_read(x->text, &read) && read.day && read.month;
+}
+
+bool block_is_ordinary(const struct emit *m, struct my_type column, const struct ast *x)
+{
 	if (x->kind == AST_LIST) {
 		for (x = x->first; x && block_is_ordinary(m, column, x);)
 			x = x->next;
@@ -354,9 +396,7 @@ bool block_is_ordinary(const struct emit *m, struct my_type column, const struct
 	if (my_type_number(column))
 		return x->kind == AST_INTEGER || x->kind == AST_DECIMAL ||
 		       (x->kind == AST_TEXT && is_short_number(x->text));
-	if (my_type_moment(column))
-		return x->kind == AST_TEXT && moment_read(x->text, &read) && read.day && read.month;
-	return x->kind == AST_TEXT;
+	return my_type_moment(column) ? is_ordinary_moment(x) : x->kind == AST_TEXT;
 }
 
 bool block_are_alike(struct base a, struct base b)
@@ -411,8 +451,8 @@ struct base block_seeks(const struct conjunct *c, const struct scope_table *t, u
 
 /* --- changing --- */
 
-const struct term *block_compare(struct emit *m, const struct ast *a, enum word word,
-				 const struct ast *b)
+static const struct ast *comparison(struct emit *m, const struct ast *a, enum word word,
+				    const struct ast *b)
 {
 	struct ast *x = emit_memory(m, 3 * sizeof *x);
 
@@ -424,7 +464,24 @@ const struct term *block_compare(struct emit *m, const struct ast *a, enum word 
 	x[1].next = &x[2];
 	x[2] = *b;
 	x[2].next = NULL;
-	return resolve_truth(m, x).term;
+	return x;
+}
+
+const struct term *block_compare(struct emit *m, const struct ast *a, enum word word,
+				 const struct ast *b)
+{
+	const struct ast *x = comparison(m, a, word, b);
+
+	return x ? resolve_truth(m, x).term : NULL;
+}
+
+void block_add_comparison(struct block *b, const struct ast *column, enum word word,
+			  const struct ast *value)
+{
+	const struct ast *x = column ? comparison(b->m, column, word, value) : NULL;
+
+	if (x)
+		block_restrict(b, block_resolve_where(b->m, x));
 }
 
 const struct term *block_key(struct emit *m, struct base c)
@@ -453,8 +510,8 @@ const struct term *block_print(struct emit *m, const struct join_tree *s)
 	const struct term *right = block_print(m, s->right);
 	if (!s->right->table && s->kind != SOURCE_COMMA)
 		right = TERM(m, "(%)", right);
-	return TERM(m, "%%%%", block_print(m, s->left), block_join_word(s->kind), right,
-		    s->on ? TERM(m, " ON %", block_print_all(m, s->on)) : NULL);
+	return TERM(m, "%%%%%", block_print(m, s->left), block_join_word(s->kind), s->between,
+		    right, s->on ? TERM(m, " ON %", block_print_all(m, s->on)) : NULL);
 }
 
 void block_rename(struct emit *m, const struct scope_table *t)

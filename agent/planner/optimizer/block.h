@@ -29,7 +29,8 @@ struct conjunct {
 	/* If it is `a = b`, and their values are equal exactly when their index keys are. These are
 	 * columns of base tables, possibly seen through a view or derived table. */
 	struct base link[2];
-	bool was_pushed; /* by rule_push_condition() */
+	uint64_t pushed_to; /* the tables of the blocks to which rule_push_condition() has copied it
+			     */
 };
 
 struct conjuncts {
@@ -50,6 +51,7 @@ struct join_tree {
 	const struct scope_table *table;
 	const struct term *body; /* the table's name or query, without its alias */
 	struct join_tree *left, *right;
+	const struct term *between; /* tables that a rule has put before `right`; or NULL */
 	struct conjunct *on;
 };
 
@@ -68,12 +70,15 @@ struct block {
 	const struct term *probe; /* what rule_correlate_in() has put after it; or NULL */
 	const struct key_searches *searches; /* searches.h; NULL: not known yet */
 	struct {
+		bool has_begun;
 		unsigned query, keys_n;
-		uint32_t own_keys, implied_keys; /* the latter are from rule_exists_to_in() */
+		uint32_t own_keys;
+		uint32_t leading_keys; /* of subqueries whose values can find its rows */
 		int64_t rows;
 		struct term *counted[HINT_KEYS_MAX]; /* a slot for each key */
 	} race;
-	bool has_few_rows;		 /* rule_exists_to_in() finds them from a unique key */
+	uint32_t keys_in_outer_race;
+	bool has_few_rows;		 /* a subquery finds them from a unique key */
 	struct block *subqueries, *next; /* those directly within its conditions and items */
 };
 
@@ -127,6 +132,8 @@ int64_t block_rows_read(const struct block *b);
 struct scope block_scope_of(const struct conjunct *c);
 /* The block of a view or derived table that has no other user, and is repeatable; or NULL. */
 struct block *block_of_table(const struct scope_table *t);
+/* The same, or in turn each such part of a UNION ALL. `previous` is NULL at first. */
+struct block *block_next_part(const struct scope_table *t, const struct block *previous);
 /* Is the value, or each of a list, compared with a column in the same way by every operator and
  * through a view? Others may be rejected by some operators only, such as an invalid date. */
 bool block_is_ordinary(const struct emit *m, struct my_type column, const struct ast *value);
@@ -138,6 +145,8 @@ struct block *block_of_subquery(const struct block *b, const struct ast *query);
 struct base block_column(struct emit *m, const struct scope *scope, const struct ast *x);
 /* The column of its own base tables that a BY of its GROUP BY stands for. */
 struct base block_group_key(const struct block *b, const struct ast *by);
+/* The tables of which each group has one row. A unique key that allows NULLs does not count. */
+uint64_t block_grouped_tables(const struct block *b);
 bool block_are_alike(struct base a, struct base b); /* as for conjunct.link */
 bool block_is_indexed(struct base c);		    /* a key begins with it */
 bool block_is_unique(struct base c);		    /* a unique key has it alone */
@@ -149,6 +158,9 @@ struct base block_seeks(const struct conjunct *c, const struct scope_table *t, u
 /* Resolves `a OP b` in the current scope. */
 const struct term *block_compare(struct emit *m, const struct ast *a, enum word word,
 				 const struct ast *b);
+/* Adds one to the conjuncts of the current block's WHERE. `column` may be NULL after an error. */
+void block_add_comparison(struct block *b, const struct ast *column, enum word word,
+			  const struct ast *value);
 /* A column with the collation of its index. */
 const struct term *block_key(struct emit *m, struct base c);
 const struct term *block_rowid(struct emit *m, const struct scope_table *t);

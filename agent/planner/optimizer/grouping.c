@@ -3,17 +3,6 @@
 #include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/query/select.h"
 
-/* The table whose rows the keys tell apart; or NULL. A unique key allows duplicate NULLs. */
-static const struct scope_table *identified_table(const struct block *b, const struct ast *group)
-{
-	for (const struct ast *by = group->first; by; by = by->next) {
-		struct base c = block_group_key(b, by);
-		if (block_are_alike(c, c) && block_is_unique(c) && c.column->flags & MY_NOT_NULL)
-			return c.table;
-	}
-	return NULL;
-}
-
 /* Adds the tables of which the known ones determine at most one row. */
 static uint64_t determined(const struct join_tree *s, const struct conjuncts *filters,
 			   uint64_t known)
@@ -46,8 +35,7 @@ void rule_drop_grouping(struct block *b)
 		    (select_aggregates(x) || ast_has(x, AST_SELECT)))
 			return;
 
-	const struct scope_table *t = identified_table(b, group);
-	uint64_t known = t ? t->bit : 0;
+	uint64_t known = block_grouped_tables(b);
 	block_filters(b, &filters);
 	for (uint64_t before = 0; before != known;) {
 		before = known;

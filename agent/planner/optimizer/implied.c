@@ -1,7 +1,6 @@
 /* Rules that add a condition which follows from a conjunct, and which an index can serve. The
  * conjunct stays, so the new condition only has to be true whenever it is. */
 #include "agent/planner/expr/collate.h"
-#include "agent/planner/expr/compare.h"
 #include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/optimizer/searches.h"
 #include "agent/planner/query/select.h"
@@ -63,7 +62,7 @@ void rule_binary_search(struct block *b)
 		if (!column.column || !collate_by_weights(column.column->type) ||
 		    collate_charset(column.column->type) || !(literal = prefix_pattern(m, literal)))
 			continue;
-		block_restrict(b, block_compare(m, x->first, W_LIKE, literal));
+		block_add_comparison(b, x->first, W_LIKE, literal);
 		optimizer_note(m, RULE_BINARY_SEARCH);
 	}
 }
@@ -113,167 +112,16 @@ void rule_generated_column(struct block *b)
 		    !my_type_whole(resolve(m, x->first).type))
 			continue;
 		const struct ast *name = scope_column_node(m, column.table, column.column, x);
-		block_restrict(b, name ? block_compare(m, name, S_EQ, x->first->next) : NULL);
+		block_add_comparison(b, name, S_EQ, x->first->next);
 		optimizer_note(m, RULE_GENERATED_COLUMN);
 	}
-}
-
-/* --- joins on expressions --- */
-
-/* Do the values survive a temporary table, and are they compared without a conversion? */
-static bool are_hashable(struct emit *m, struct typed a, struct typed b)
-{
-	if (my_type_whole(a.type) && my_type_whole(b.type))
-		return true;
-	if (a.type.base == MY_DATE && b.type.base == MY_DATE)
-		return true;
-	return typed_is_text(a) && typed_is_text(b) && !typed_is_json(m, a) &&
-	       !typed_is_json(m, b) && !typed_is_choice(a) && !typed_is_choice(b) &&
-	       a.type.collation == b.type.collation;
-}
-
-/* The conditions on the table alone, by which it may be smaller. */
-static const struct term *own_conditions(struct emit *m, const struct conjuncts *all,
-					 const struct scope_table *t)
-{
-	struct term *tests = term_list(m, " AND ");
-
-	term_add(m, tests, term_number(m, 1));
-	for (uint32_t i = 0; i < all->n; i++)
-		if (all->of[i]->repeatable && term_tables(m, all->of[i]->term) == t->bit)
-			term_add(m, tests, all->of[i]->term);
-	return tests;
-}
-
-/* The condition that finds the table's rows for `expression = other`; or NULL. */
-static const struct term *lookup(struct emit *m, const struct join_tree *s,
-				 const struct conjuncts *all, const struct conjunct *c,
-				 uint64_t known)
-{
-	const struct scope *scope = m->scope;
-	const struct ast *x = c->x;
-	const struct term *found = NULL;
-
-	if (!x || x->kind != AST_OP || x->word != S_EQ || !c->repeatable ||
-	    ast_has(x, AST_SELECT) || x->first->kind == AST_ROW)
-		return NULL;
-	uint64_t tables = term_tables(m, c->term);
-	if (!(tables & s->table->bit) || !(tables & known) || tables & ~(known | s->table->bit))
-		return NULL;
-	m->scope = c->scope;
-	struct typed sides[] = {resolve_raw(m, x->first), resolve_raw(m, x->first->next)};
-	for (int i = 0; i < 2 && !found; i++) {
-		struct typed own = sides[i], other = sides[!i];
-		if (own.column || term_tables(m, own.term) != s->table->bit ||
-		    term_tables(m, other.term) & s->table->bit || !are_hashable(m, own, other))
-			continue;
-		const struct term *rowid = block_rowid(m, s->table);
-		const struct term *keys = TERM(m, "SELECT %,% FROM % WHERE %", rowid, own,
-					       block_print(m, s), own_conditions(m, all, s->table));
-		own.term = term_word(m, "` keys`.k");
-		/* SQLite indexes the keys only in a loop, and takes json_each() for one of 25 rows.
-		 */
-		found = TERM(m,
-			     "% IN (WITH ` keys`(r,k) AS MATERIALIZED (%) SELECT r FROM "
-			     "json_each('[0]') "
-			     "CROSS JOIN ` keys` WHERE %)",
-			     rowid, keys, compare_pair(m, S_EQ, own, other));
-	}
-	m->scope = scope;
-	return found;
-}
-
-/* How many ends of a range the condition gives to an index of the table. An equality gives both. */
-static unsigned range_ends(struct emit *m, const struct scope *scope, const struct ast *x,
-			   const struct scope_table *t)
-{
-	if (x->kind != AST_OP || x->flags & AST_F_NOT || x->word == S_NE)
-		return 0;
-	if (x->word == W_OR) {
-		for (x = x->first; x && range_ends(m, scope, x, t) == 2;)
-			x = x->next;
-		return x ? 0 : 2;
-	}
-	bool compares = compare_sign(x->word);
-	bool closed = x->word == S_EQ || x->word == S_NULL_SAFE || x->word == W_IN ||
-		      x->word == W_BETWEEN;
-	for (const struct ast *side = x->first; side && (compares || closed);
-	     side = compares ? side->next : NULL) {
-		struct base c = block_column(m, scope, side);
-		if (c.table == t && block_is_indexed(c))
-			return closed ? 2 : 1;
-	}
-	return 0;
-}
-
-/* Does a column on either side of an equality let SQLite search, if need be with an index of its
- * own? Only the table's own column does if it must come last. A range between two values of other
- * tables counts too, since the expression may be far less selective. */
-static bool is_searched(struct emit *m, const struct conjuncts *all, const struct scope_table *t,
-			bool comes_last)
-{
-	unsigned ends = 0;
-
-	for (uint32_t i = 0; i < all->n; i++) {
-		const struct conjunct *c = all->of[i];
-		const struct scope_table *of;
-		uint64_t tables = c->x ? term_tables(m, c->term) : 0;
-		if (!(tables & t->bit) || tables == t->bit)
-			continue;
-		if ((ends += range_ends(m, c->scope, c->x, t)) >= 2)
-			return true;
-		if (c->x->kind != AST_OP || c->x->word != S_EQ)
-			continue;
-		for (const struct ast *side = c->x->first; side; side = side->next)
-			if (side->kind == AST_COLUMN && scope_column(m, c->scope, side, &of) &&
-			    (of == t || !comes_last))
-				return true;
-	}
-	return false;
-}
-
-static void index_expression(struct block *b, const struct join_tree *s, struct join_tree *join,
-			     uint64_t known)
-{
-	bool outer = join && join->kind == SOURCE_LEFT;
-	struct emit *m = b->m;
-	struct conjuncts all = {0};
-
-	if (!block_is_base(s->table))
-		return;
-	if (outer)
-		block_collect(join->on, &all);
-	else
-		block_filters(b, &all);
-	for (uint32_t i = 0; i < all.n && !is_searched(m, &all, s->table, outer); i++) {
-		const struct term *condition = lookup(m, s, &all, all.of[i], known);
-		if (!condition)
-			continue;
-		if (outer) {
-			block_append(m, &join->on, condition);
-			block_print_from(b);
-		} else {
-			block_restrict(b, condition);
-		}
-		m->undescribed = true;
-		optimizer_note(m, RULE_EXPRESSION_JOIN);
-		return;
-	}
-}
-
-/* SQLite makes temporary indexes only on columns, so LOWER(a.x) = LOWER(b.x) compares all pairs of
- * rows. The values of b's side are therefore stored once with their rowids, where they are a
- * column. */
-void rule_expression_join(struct block *b)
-{
-	for (struct join_tree *s = b->from; !s->table; s = s->left)
-		index_expression(b, s->right, s, block_tables(s->left));
 }
 
 /* --- rare values --- */
 
 /* SQLite reads all rows for `a <> 5`, NOT IN and IS NOT NULL, which is best unless they are rare.
- * So their search is added if it wins. A correlated subquery has better keys. */
+ * So their search is added if it wins, as are those of views. A correlated subquery has better
+ * keys. */
 void rule_rare_values(struct block *b)
 {
 	if (!searches_take_over(b) || term_tables(b->m, b->where_clause) & b->outer_tables)

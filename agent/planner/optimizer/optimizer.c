@@ -1,5 +1,6 @@
 #include "agent/planner/optimizer/optimizer.h"
 
+#include "agent/planner/optimizer/subqueries.h"
 #include "agent/planner/query/select.h"
 
 /* Rules add up to two levels of subqueries, and SQLite's parser has a small stack. */
@@ -42,6 +43,17 @@ static unsigned count_conjuncts(const struct conjunct *list, const struct join_t
 	return n;
 }
 
+/* In an UPDATE or DELETE. Before feature level 5, the store may not lock the rows of a correlated
+ * subquery. */
+static bool may_change_subqueries(const struct block *b)
+{
+	const struct emit *m = b->m;
+
+	return b->subqueries && b->x == m->optimizer.statement && m->optimizer.writes &&
+	       b->repeatable && emit_is_corrected(m) && m->optimizer.height <= HEIGHT_MAX &&
+	       !ast_has(b->x, AST_LOCK);
+}
+
 void optimizer_run(struct block *b, bool repeatable)
 {
 	if (!b || !b->from || !optimizer_is_on(b->m) ||
@@ -70,6 +82,9 @@ void optimizer_run(struct block *b, bool repeatable)
 		rule_expression_join(b);
 		rule_anti_join(b);
 		rule_flatten_join(b);
+	} else if (may_change_subqueries(b)) {
+		rule_exists_to_in(b);
+		rule_correlate_in(b);
 	}
 	block_leave(b, entered);
 }

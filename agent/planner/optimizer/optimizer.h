@@ -10,7 +10,8 @@
  *     statement as written. Those that a row's values cause depend on the order of evaluation.
  *   - A rule that pushes a condition into a subquery changes only rows that its one user discards.
  *   - Only a conjunct that is `repeatable` is copied or moved.
- *   - In a write or a locking read, no rule adds a subquery, whose rows the store would lock.
+ *   - In a write or a locking read, no rule adds a table, whose rows the store would lock. Only the
+ *     WHERE of an UPDATE or DELETE has its subqueries changed, if they read other tables.
  *   - SQL that is stored, as in a view or a trigger, is not rewritten.
  *
  * Bounds: tables after a statement's first OPTIMIZER_TABLES_MAX end the stage for later blocks.
@@ -63,7 +64,7 @@ void optimizer_note(struct emit *m, enum optimizer_rule rule);
 /* Appends the names of the rules in plan.rewrites, separated by commas. */
 void optimizer_put_names(uint32_t rewrites, struct buf *to);
 
-/* --- the rules --- */
+/* --- the rules, except those in subqueries.h --- */
 
 struct scope_cte;
 
@@ -77,12 +78,9 @@ const char *rule_merge_cte(struct emit *m, const struct scope_cte *c, unsigned u
 /* pushdown.c */
 void rule_push_condition(struct block *b);
 void rule_push_join_key(struct block *b);
-/* subqueries.c */
-void rule_exists_to_in(struct block *b);
-void rule_correlate_in(struct block *b);
-void rule_row_not_in(struct block *b);
-/* implied.c */
+/* expression_join.c */
 void rule_expression_join(struct block *b);
+/* implied.c */
 void rule_binary_search(struct block *b);
 void rule_generated_column(struct block *b);
 void rule_rare_values(struct block *b);

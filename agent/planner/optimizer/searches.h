@@ -11,7 +11,7 @@
 #include "agent/planner/optimizer/block.h"
 
 struct key_search {
-	struct block *block; /* that has the table: the one searched, or a view that it merges */
+	struct block *block; /* that has the table: the one searched, or a view in its FROM */
 	struct base on;
 	/* A condition on that table alone, which follows from the block's. It claims to be rare. */
 	const struct term *term;
@@ -24,8 +24,12 @@ struct key_searches {
 	bool unique; /* one finds at most a row for each of its values */
 };
 
+/* The condition, with the claim that few rows meet it. */
+const struct term *searches_rarely(struct emit *m, const struct term *condition);
 /* Never NULL. */
 const struct key_searches *searches_of(struct block *b);
+/* Sets the number and the rows of the block's race. searches_enter() does so too. */
+void searches_begin(struct block *b);
 /* Enters the searches into the race of `b`, and returns a bit for each; the lowest is that of the
  * first. 0: there are none, or they cannot take part. */
 uint32_t searches_enter(struct block *b, const struct key_searches *s);

@@ -1,6 +1,7 @@
 #include "agent/planner/optimizer/simplify.h"
 
 #include "agent/planner/context/param.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/optimizer/optimizer.h"
@@ -176,6 +177,41 @@ static void fold_constants(struct emit *m, struct ast *x)
 	}
 }
 
+/* Is it `a = COALESCE(value, a)`, with a value that is not NULL and has the column's type? */
+static bool is_given_filter(struct emit *m, const struct ast *x)
+{
+	const struct ast *call = is_op(x, S_EQ) ? x->first->next : NULL;
+
+	if (!call || call->kind != AST_CALL || !call_is(call, "COALESCE IFNULL") ||
+	    ast_count(call) != 2 || !is_simple(call->first))
+		return false;
+
+	struct base c = block_column(m, m->scope, x->first);
+	if (!block_are_alike(c, c) ||
+	    block_column(m, m->scope, call->first->next).column != c.column)
+		return false;
+	if (my_type_text(c.column->type))
+		return call->first->kind == AST_TEXT && !call->first->flags;
+	struct known value = known_of(m, call->first);
+	return my_type_whole(c.column->type) && c.column->type.base != MY_YEAR &&
+	       (value.exact || value.class == PARAM_INTEGER);
+}
+
+/* Makes it `a = value`. */
+static void fold_given_filter(struct emit *m, struct ast *x)
+{
+	struct ast *operands = emit_memory(m, 2 * sizeof *operands);
+
+	if (!operands)
+		return;
+	operands[0] = *x->first;
+	operands[1] = *x->first->next->first;
+	operands[0].next = &operands[1];
+	operands[1].next = NULL;
+	x->first = operands;
+	optimizer_note(m, RULE_FOLD_CONSTANTS);
+}
+
 /* --- NOT --- */
 
 static enum word opposite(enum word word)
@@ -275,6 +311,8 @@ static void simplify(struct emit *m, struct ast *x)
 		replace(x, *x->first);
 		optimizer_note(m, RULE_PUSH_NOT);
 	}
+	if (is_given_filter(m, x))
+		fold_given_filter(m, x);
 	if (!is_logic(x))
 		return;
 	for (struct ast *part = x->first; part; part = part->next)
@@ -287,7 +325,7 @@ static void simplify(struct emit *m, struct ast *x)
 static bool can_simplify(struct emit *m, const struct ast *x)
 {
 	if (!is_logic(x))
-		return can_push_not(m, x);
+		return can_push_not(m, x) || is_given_filter(m, x);
 	for (const struct ast *part = x->first; part; part = part->next)
 		if ((x->word == W_OR && is_removable(m, part)) || can_simplify(m, part))
 			return true;

@@ -2,6 +2,8 @@
  * either and begins with the smaller side. These rules allow the same. They keep the subquery, so
  * duplicates in it do not matter.
  */
+#include "agent/planner/optimizer/subqueries.h"
+
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/optimizer/optimizer.h"
 #include "agent/planner/optimizer/searches.h"
@@ -15,6 +17,28 @@ static bool is_in_subquery(const struct ast *x)
 	return x && x->kind == AST_OP && x->word == W_IN && x->first->next->kind == AST_SUBQUERY;
 }
 
+/* Are both sides base tables, and all different ones? */
+static bool are_apart(const struct join_tree *a, const struct join_tree *b)
+{
+	if (!a->table)
+		return are_apart(a->left, b) && are_apart(a->right, b);
+	if (!b->table)
+		return are_apart(b, a);
+	return block_is_base(a->table) && block_is_base(b->table) &&
+	       !slice_eq_nocase(a->table->stored->table.name, b->table->stored->table.name);
+}
+
+/* Could a write see its own changes if the subquery ran at another time? */
+static bool may_see_changes(const struct block *b, const struct block *sub)
+{
+	if (!b->m->optimizer.writes)
+		return false;
+	for (const struct ast *clause = sub->x->first; clause; clause = clause->next)
+		if (ast_has(clause, AST_SELECT) || ast_has(clause, AST_TABLE_QUERY))
+			return true;
+	return !are_apart(b->from, sub->from);
+}
+
 /* The block of a subquery that has a row only if its FROM and WHERE have one; or NULL. */
 static struct block *plain_subquery(const struct block *b, const struct ast *query)
 {
@@ -24,6 +48,14 @@ static struct block *plain_subquery(const struct block *b, const struct ast *que
 			       !ast_find(query, AST_HAVING) && !first_sees_all(query)
 		       ? sub
 		       : NULL;
+}
+
+/* The same, if it may also run at other times. */
+static struct block *movable_subquery(const struct block *b, const struct ast *query)
+{
+	struct block *sub = plain_subquery(b, query);
+
+	return sub && !may_see_changes(b, sub) ? sub : NULL;
 }
 
 /* The only item of a subquery, if it is a column of one of its base tables. */
@@ -36,7 +68,8 @@ static struct base only_item(struct block *sub)
 
 /* --- from the subquery to the outer table --- */
 
-/* The column of the block's own FROM that `x` names, and the base column behind it. */
+/* The column of the block's own FROM that `x` names, and the base column behind it. An integer
+ * column of a UNION ALL is its own origin. */
 struct outer_column {
 	struct base named, origin;
 };
@@ -45,8 +78,13 @@ static struct outer_column outer_column(struct emit *m, const struct block *b, c
 {
 	struct outer_column c = {.origin = block_column(m, b->scope, x)};
 
-	if (c.origin.column && !(c.named.column = scope_column(m, b->scope, x, &c.named.table)))
+	if (x->kind == AST_COLUMN)
+		c.named.column = scope_column(m, b->scope, x, &c.named.table);
+	if (!c.named.column)
 		c.origin = (struct base){0};
+	else if (c.named.table->parts && my_type_whole(c.named.column->type) &&
+		 !(c.named.column->flags & MY_FREE))
+		c.origin = c.named;
 	return c;
 }
 
@@ -81,8 +119,8 @@ static struct correlation correlation_of_exists(const struct block *b, struct bl
 static struct correlation correlation_of(const struct block *b, const struct ast *x)
 {
 	bool in = is_in_subquery(x) && !(x->flags & AST_F_NOT);
-	struct block *sub = in				 ? plain_subquery(b, x->first->next->first)
-			    : x && x->kind == AST_EXISTS ? plain_subquery(b, x->first)
+	struct block *sub = in ? movable_subquery(b, x->first->next->first)
+			    : x && x->kind == AST_EXISTS ? movable_subquery(b, x->first)
 							 : NULL;
 
 	if (!sub || term_tables(b->m, sub->from_clause) & sub->outer_tables)
@@ -91,7 +129,8 @@ static struct correlation correlation_of(const struct block *b, const struct ast
 		return correlation_of_exists(b, sub);
 
 	struct correlation c = {sub, only_item(sub), outer_column(b->m, b, x->first)};
-	return block_are_alike(c.inner, c.outer.origin) && block_is_indexed(c.outer.origin)
+	return block_are_alike(c.inner, c.outer.origin) &&
+			       (block_is_indexed(c.outer.origin) || c.outer.named.table->parts)
 		       ? c
 		       : (struct correlation){0};
 }
@@ -101,10 +140,20 @@ static struct correlation correlation_of(const struct block *b, const struct ast
 struct contest {
 	struct block *b;
 	uint32_t keys;
-	bool by_limit; /* without keys, its rows are few only if enough of them match */
+	bool by_limit; /* it stops early, so its rows are also few if enough of them match */
 };
 
 static const struct term *implied_by(struct correlation c, unsigned depth, struct contest *contest);
+
+/* Enters the subquery's searches into the race of the block around it, once. */
+static uint32_t enter_subquery(struct block *b, struct block *sub)
+{
+	if (!sub->keys_in_outer_race) {
+		sub->keys_in_outer_race = searches_enter(b, searches_of(sub));
+		searches_add_overlooked(b, searches_of(sub), sub->keys_in_outer_race);
+	}
+	return sub->keys_in_outer_race;
+}
 
 /* A condition by which keys find the subquery's rows, or those of one within it; or NULL. */
 static const struct term *search_of(struct block *sub, unsigned depth, struct contest *contest)
@@ -119,9 +168,12 @@ static const struct term *search_of(struct block *sub, unsigned depth, struct co
 			found = implied_by(correlation_of(sub, c->x), depth + 1, contest);
 		return found;
 	}
-	if (!all->unique) {
+	/* A write has no races, but any search is better than none. */
+	if (!all->unique && !(sub->m->optimizer.writes && !searches_of(contest->b)->n)) {
 		searches_enter_own(contest->b);
-		if (!(contest->keys = searches_enter(contest->b, all)))
+		contest->keys = sub->keys_in_outer_race ? sub->keys_in_outer_race
+							: searches_enter(contest->b, all);
+		if (!contest->keys)
 			return NULL;
 	}
 	term_add(sub->m, tests, term_number(sub->m, 1));
@@ -131,9 +183,9 @@ static const struct term *search_of(struct block *sub, unsigned depth, struct co
 	return tests;
 }
 
-/* `column IN (SELECT …)`, which follows from the subquery and names no outer table; or NULL.
+/* A query that names no outer table, and has all values that the outer column can have; or NULL.
  * Leaving out a condition or the LIMIT of the subquery only adds values. */
-static const struct term *implied_by(struct correlation c, unsigned depth, struct contest *contest)
+static const struct term *values_of(struct correlation c, unsigned depth, struct contest *contest)
 {
 	const struct term *search = c.sub ? search_of(c.sub, depth, contest) : NULL;
 
@@ -147,8 +199,38 @@ static const struct term *implied_by(struct correlation c, unsigned depth, struc
 		if (own->x && !ast_has(own->x, AST_SELECT) &&
 		    !(term_tables(m, own->term) & c.sub->outer_tables))
 			term_add(m, tests, own->term);
-	return TERM(m, "% IN (SELECT %% WHERE %)", block_key(m, c.outer.named),
-		    block_key(m, c.inner), c.sub->from_clause, tests);
+	return TERM(m, "SELECT %% WHERE %", block_key(m, c.inner), c.sub->from_clause, tests);
+}
+
+static const struct term *implied_by(struct correlation c, unsigned depth, struct contest *contest)
+{
+	const struct term *values = values_of(c, depth, contest);
+
+	return values ? TERM(c.sub->m, "% IN (%)", block_key(c.sub->m, c.outer.named), values)
+		      : NULL;
+}
+
+static bool has_only_base_tables(const struct join_tree *s)
+{
+	return s->table ? block_is_base(s->table)
+			: has_only_base_tables(s->left) && has_only_base_tables(s->right);
+}
+
+/* The query may be put where those of WITH are not visible, so it has only base tables. */
+struct partners subqueries_partners(struct block *b, const struct ast *x,
+				    const struct scope_table *t)
+{
+	struct correlation c = correlation_of(b, x);
+	struct contest contest = {.b = b};
+
+	if (!c.sub || c.outer.named.table != t || !has_only_base_tables(c.sub->from))
+		return (struct partners){0};
+	if (x->kind != AST_EXISTS && !searches_of(c.sub)->unique) {
+		searches_enter_own(b);
+		enter_subquery(b, c.sub);
+	}
+	const struct term *query = values_of(c, NESTING_MAX, &contest);
+	return (struct partners){c.outer.named.column, query, contest.keys};
 }
 
 /* EXISTS (SELECT … FROM b WHERE b.k = a.k AND b.n = 5) implies a.k IN (SELECT k FROM b WHERE n =
@@ -157,7 +239,7 @@ void rule_exists_to_in(struct block *b)
 {
 	struct emit *m = b->m;
 
-	if (!b->subqueries || b->scope->outer || searches_of(b)->unique)
+	if (!b->subqueries || scope_has_tables(b->scope->outer) || searches_of(b)->unique)
 		return;
 	for (const struct conjunct *c = b->where; c; c = c->next) {
 		if (!c->x || c->x->kind != AST_EXISTS)
@@ -171,7 +253,7 @@ void rule_exists_to_in(struct block *b)
 		if (!implied)
 			continue;
 		block_restrict(b, implied);
-		b->race.implied_keys |= contest.keys;
+		b->race.leading_keys |= contest.keys;
 		b->has_few_rows |= !contest.keys;
 		optimizer_note(m, RULE_EXISTS_TO_IN);
 	}
@@ -195,27 +277,83 @@ static bool unhide(struct block *sub, const struct join_tree *s, const struct sc
 
 static void correlate_all(struct block *b, const struct contest *inherited);
 
-/* Decides whether the outer rows are few, if need be by a race. false: they are not. */
-static bool has_few_rows(struct block *b, struct block *sub, const struct ast *x, struct base outer,
+/* Decides whether the outer rows may be few. The store has the last word, unless the contest has
+ * neither keys nor a limit. */
+static bool has_few_rows(struct block *b, struct block *sub, bool negated,
 			 struct contest *ret_contest)
 {
-	const struct key_searches *own = searches_of(b), *inner = searches_of(sub);
+	const struct key_searches *inner = searches_of(sub);
+	/* A join may turn the row of a unique key into many, and NOT IN leads to no outer row. */
+	bool is_short = inner->unique && (!negated || sub->from->table);
 
 	*ret_contest = (struct contest){.b = b};
-	if (own->unique || (b->has_few_rows && !inner->unique))
+	if (searches_of(b)->unique || (b->has_few_rows && !is_short))
 		return true;
-	if (inner->unique)
+	if (is_short)
 		return false;
-	/* A LIMIT makes them few, unless the subquery's values could have found them by an index.
-	 */
-	if (!inner->n && block_rows_read(b) && (x->flags & AST_F_NOT || !block_is_indexed(outer))) {
-		ret_contest->by_limit = true;
-		return true;
+	searches_begin(b);
+	ret_contest->by_limit = b->race.rows > 0 && !inner->unique;
+	ret_contest->keys =
+		(searches_enter_own(b) | b->race.leading_keys) & ~sub->keys_in_outer_race;
+	if (!ret_contest->keys && !ret_contest->by_limit)
+		return false;
+	if (!inner->unique && enter_subquery(b, sub) == 0 && inner->n)
+		ret_contest->by_limit =
+			false; /* its searches are not in the race, and may be better */
+	return ret_contest->keys || ret_contest->by_limit;
+}
+
+static void add_names(struct emit *m, const struct join_tree *s, struct term *names)
+{
+	if (!s->table) {
+		add_names(m, s->left, names);
+		if (s->kind != SOURCE_LEFT)
+			add_names(m, s->right, names);
+	} else if (block_is_base(s->table)) {
+		term_add(m, names, hint_table_name(m, &s->table->stored->table));
 	}
-	if (!(ret_contest->keys = searches_enter_own(b) | b->race.implied_keys))
-		return false;
-	searches_add_overlooked(b, inner, searches_enter(b, inner));
-	return true;
+}
+
+/* A LIMIT ends the query early only if most outer rows pass. Lets the store find out whether the
+ * subquery has values for few of them, and returns the tables for struct hint_probe. */
+static const struct term *weigh_limit(struct block *b, struct correlation c, bool negated)
+{
+	struct emit *m = b->m;
+	struct term *names = term_list(m, " ");
+
+	/* A derived table's size is not known, so it is taken to be that of the inner table. */
+	const struct base outer = c.outer.origin.column->table ? c.outer.origin : c.inner;
+	term_add(m, names, hint_table_name(m, outer.column->table));
+	if (negated) {
+		term_add(m, names, hint_table_name(m, c.inner.column->table));
+		return names;
+	}
+
+	struct entered entered = block_enter(c.sub);
+	struct select s = block_as_select(c.sub);
+	struct bounds bounds;
+	bounds_find(&s, ast_find(s.x, AST_WHERE), &bounds);
+	block_restrict(c.sub, bounds_apply(&s) ? hint_samples(&s, &bounds, b->race.query) : NULL);
+	block_leave(c.sub, entered);
+	add_names(m, c.sub->from, names);
+	return names;
+}
+
+/* Puts the probe into a hint, unless it is certainly worth it. May return NULL. */
+static const struct term *contested(struct correlation c, struct contest contest, bool negated,
+				    const struct term *probe)
+{
+	if (!contest.keys && !contest.by_limit)
+		return probe;
+
+	struct hint_probe hint = {.searched = c.inner,
+				  .query = contest.b->race.query,
+				  .outer_keys = contest.keys,
+				  .inner_keys = c.sub->keys_in_outer_race,
+				  .scans = c.sub->where || !c.sub->from->table,
+				  .tables = contest.by_limit ? weigh_limit(contest.b, c, negated)
+							     : NULL};
+	return hint_probe(c.sub->m, &hint, probe);
 }
 
 static bool can_be_null(struct outer_column c)
@@ -239,12 +377,13 @@ static bool can_return_null(const struct block *sub, struct base item)
 }
 
 /* The subquery of `a IN (SELECT k …)` needs only a row with k = a. For NOT IN, a row with NULL is
- * as good, since either keeps it from being true; and `a` must not be NULL, for which any row is.
- */
-static void correlate(struct block *b, const struct ast *x, const struct contest *inherited)
+ * as good, since either keeps it from being true. If `a` is NULL any row is, which takes a further
+ * condition. That needs `conjunct`, which is the slot of `x`, or NULL if it has none. */
+static void correlate(struct block *b, const struct ast *x, struct term *conjunct,
+		      const struct contest *inherited)
 {
 	struct emit *m = b->m;
-	struct block *sub = plain_subquery(b, x->first->next->first);
+	struct block *sub = movable_subquery(b, x->first->next->first);
 	bool negated = x->flags & AST_F_NOT;
 
 	if (!sub || sub->probe || ast_find(sub->x, AST_ORDER) || ast_find(sub->x, AST_LIMIT) ||
@@ -254,8 +393,8 @@ static void correlate(struct block *b, const struct ast *x, const struct contest
 	struct base inner = only_item(sub);
 	struct contest contest = inherited ? *inherited : (struct contest){0};
 	if (!block_are_alike(outer.origin, inner) || !block_is_indexed(inner) ||
-	    (negated && can_be_null(outer)) ||
-	    !(inherited || has_few_rows(b, sub, x, outer.origin, &contest)) ||
+	    (negated && can_be_null(outer) && (!conjunct || m->optimizer.writes)) ||
+	    !(inherited || has_few_rows(b, sub, negated, &contest)) ||
 	    !unhide(sub, sub->from, outer.named.table))
 		return;
 
@@ -263,30 +402,33 @@ static void correlate(struct block *b, const struct ast *x, const struct contest
 	if (negated && can_return_null(sub, inner))
 		equal = TERM(m, "(% OR % IS NULL)", equal,
 			     scope_term(m, inner.table, inner.column));
-	sub->probe = TERM(m, " AND % LIMIT 1", equal);
-	bool scans = sub->where || !sub->from->table; /* the first row with the value may not do */
-	if (contest.keys)
-		sub->probe = hint_unless_many(m, inner, contest.b->race.query, contest.keys, scans,
-					      sub->probe);
-	else if (scans && contest.by_limit)
-		sub->probe = hint_unless_dense(m, inner, sub->probe);
+	sub->probe = contested((struct correlation){sub, inner, outer}, contest, negated,
+			       TERM(m, " AND % LIMIT 1", equal));
 	if (!sub->probe)
 		return;
 	block_restrict(sub, sub->test ? NULL : term_number(m, 1));
-	if (!contest.keys || !sub->subqueries)
+	if (negated && can_be_null(outer))
+		term_fill(conjunct,
+			  TERM(m, "(% AND (% IS NOT NULL OR NOT EXISTS(SELECT 1% WHERE %)))",
+			       term_content(conjunct),
+			       scope_term(m, outer.named.table, outer.named.column),
+			       sub->from_clause, sub->test));
+	if (!(contest.keys || contest.by_limit) || !sub->subqueries)
 		searches_withdraw(sub);
 	optimizer_note(m, RULE_CORRELATE_IN);
-	correlate_all(sub, &contest);
+	if (contest.keys || !contest.by_limit)
+		correlate_all(sub, &(struct contest){contest.b, contest.keys, false});
 }
 
 /* Within AND and OR, NULL is still as good as false. */
-static void correlate_within(struct block *b, const struct ast *x, const struct contest *inherited)
+static void correlate_within(struct block *b, const struct ast *x, struct term *conjunct,
+			     const struct contest *inherited)
 {
 	if (is_in_subquery(x))
-		correlate(b, x, inherited);
+		correlate(b, x, conjunct, inherited);
 	else if (x->kind == AST_OP && (x->word == W_AND || x->word == W_OR))
 		for (x = x->first; x; x = x->next)
-			correlate_within(b, x, inherited);
+			correlate_within(b, x, NULL, inherited);
 }
 
 /* `inherited`: the block has few rows whenever it has been correlated itself; or NULL. */
@@ -294,14 +436,35 @@ static void correlate_all(struct block *b, const struct contest *inherited)
 {
 	for (const struct conjunct *c = b->subqueries ? b->where : NULL; c; c = c->next)
 		if (c->x)
-			correlate_within(b, c->x, inherited);
+			correlate_within(b, c->x, c->term, inherited);
 }
 
-/* If there are few outer rows, each looks for its own partner, and the subquery is not listed. This
- * is not for writes and locking reads: the store locks no rows of a correlated subquery in WHERE.
- */
+/* Of several INs, one may find so few outer rows that the others need not be listed. */
+static void find_leaders(struct block *b)
+{
+	unsigned n = 0;
+
+	for (const struct conjunct *c = b->where; c; c = c->next)
+		n += is_in_subquery(c->x);
+	for (const struct conjunct *c = b->where; c && n > 1; c = c->next) {
+		struct block *sub = is_in_subquery(c->x) ? correlation_of(b, c->x).sub : NULL;
+		if (!sub || searches_of(b)->unique)
+			continue;
+		if (searches_of(sub)->unique) {
+			term_fill(c->term, searches_rarely(b->m, term_content(c->term)));
+			b->has_few_rows = true;
+		}
+		if (b->has_few_rows)
+			return;
+		searches_enter_own(b);
+		b->race.leading_keys |= enter_subquery(b, sub);
+	}
+}
+
+/* If there are few outer rows, each looks for its own partner, and the subquery is not listed. */
 void rule_correlate_in(struct block *b)
 {
+	find_leaders(b);
 	correlate_all(b, NULL);
 }
 

@@ -89,8 +89,10 @@ static bool is_ranged(struct my_type t)
 
 static bool is_prefix(const struct ast *pattern)
 {
-	return pattern->kind == AST_TEXT && !pattern->next && pattern->text.n &&
-	       *pattern->text.p != '%' && *pattern->text.p != '_';
+	const struct ast *escape = pattern->next;
+
+	return pattern->kind == AST_TEXT && (!escape || escape->kind == AST_TEXT) &&
+	       pattern->text.n && *pattern->text.p != '%' && *pattern->text.p != '_';
 }
 
 struct bound bounds_of(struct select *s, const struct ast *x)
@@ -117,7 +119,9 @@ struct bound bounds_of(struct select *s, const struct ast *x)
 	case W_IS:
 		b.kind = BOUND_EQUAL;
 		b.on = bounds_base(s, column);
-		return value->kind == AST_NULL && b.on.column && !(b.on.column->flags & MY_NOT_NULL)
+		/* The flags of the stored column: no index finds an outer join's row of NULLs. */
+		return value->kind == AST_NULL && b.on.column &&
+				       !(b.on.column->column->flags & MY_NOT_NULL)
 			       ? b
 			       : none;
 	case W_IN:
@@ -227,14 +231,17 @@ struct reach bounds_reach(const struct bounds *b, const struct scope_table *t,
 			  const struct my_key *key)
 {
 	struct reach r = {0};
+	bool has_null = false;
 
 	for (uint32_t part = 0; part < key->parts_n && has_index(key); part++) {
 		uint32_t found[3] = {0};
 		for (uint32_t i = 0; i < b->n; i++) {
 			const struct bound *one = &b->of[i];
-			if (one->on.table == t &&
-			    place_of(one->on.column) == key->parts[part].column)
-				found[one->kind] |= 1u << i;
+			if (one->on.table != t ||
+			    place_of(one->on.column) != key->parts[part].column)
+				continue;
+			found[one->kind] |= 1u << i;
+			has_null |= one->x->word == W_IS;
 		}
 		uint32_t exact = found[BOUND_EQUAL] ? found[BOUND_EQUAL] : found[BOUND_LIST];
 		r.bounds |= exact ? exact : found[BOUND_RANGE];
@@ -243,7 +250,7 @@ struct reach bounds_reach(const struct bounds *b, const struct scope_table *t,
 		if (!exact)
 			return r;
 	}
-	r.unique = r.bounds && my_key_is_unique(key);
+	r.unique = r.bounds && !has_null && my_key_is_unique(key);
 	return r;
 }
 

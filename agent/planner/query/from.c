@@ -212,6 +212,7 @@ static struct from_part stored(struct from *f, const struct ast *x, struct slice
 	if (!table)
 		return (struct from_part){0};
 	table->select = selected.select;
+	table->parts = selected.parts;
 	if (source) { /* tables of two databases may have the same name */
 		table->database = slice_str(m->d->attached[source - 1].database);
 		table->as = term_print(m, TERM(m, "%.%", table->database, table->name));
@@ -257,8 +258,12 @@ static struct from_part lateral(struct from *f, const struct ast *x)
 	const struct term *term = NULL;
 	struct scope_table *t =
 		(x->kind == AST_DERIVED ? lateral_query : lateral_json)(f->m, x, f->scope, &term);
-
-	return add(f, t, term);
+	struct join_tree *source = block_table(f->scope->block, t, term);
+	/* Its columns are text that has this name, so the optimizer must not change it. */
+	struct slice name = t ? term_print(f->m, scope_alias(f->m, t)) : (struct slice){0};
+	struct from_part p = add(f, t, TERM(f->m, "% AS %", term, name));
+	p.source = source;
+	return p;
 }
 
 static struct from_part derived(struct from *f, const struct ast *x)

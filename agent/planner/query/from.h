@@ -7,7 +7,8 @@
 /* Returns " FROM …" and puts the tables into *ret_scope, whose `outer` is set. */
 const struct term *from_resolve(struct emit *m, const struct ast *from, struct scope *ret_scope);
 
-/* JSON_TABLE and LATERAL. `before` has the tables that precede this one. NULL: an error. */
+/* JSON_TABLE and LATERAL. `before` has the tables that precede this one, and *ret_term lacks the
+ * alias. NULL: an error. */
 struct scope_table *lateral_json(struct emit *m, const struct ast *x, const struct scope *before,
 				 const struct term **ret_term);
 struct scope_table *lateral_query(struct emit *m, const struct ast *x, const struct scope *before,

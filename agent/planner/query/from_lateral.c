@@ -151,9 +151,8 @@ struct scope_table *lateral_json(struct emit *m, const struct ast *x, const stru
 	put_fields(&f, ast_find(x, AST_FIELDS));
 	buf_append(&f.text, "]", 1);
 	m->scope = before;
-	*ret_term = TERM(m, "json_each(my_json_table(%,%,%)) AS %", resolve_shown(m, document),
-			 resolve_value(m, path), term_text(m, emit_keep(m, buf_slice(&f.text))),
-			 term_name(m, alias->text));
+	*ret_term = TERM(m, "json_each(my_json_table(%,%,%))", resolve_shown(m, document),
+			 resolve_value(m, path), term_text(m, emit_keep(m, buf_slice(&f.text))));
 	m->scope = outer;
 	buf_done(&f.text);
 	struct scope_column *columns = emit_memory(m, (f.n + 1) * sizeof *columns);
@@ -195,7 +194,8 @@ struct scope_table *lateral_query(struct emit *m, const struct ast *x, const str
 	struct plan_columns columns;
 	const struct term *query = queries_resolve_apart(
 		m, x->first, alias ? ast_find(alias, AST_NAMES) : NULL, before, false, &columns);
-	columns.select = NULL; /* its keys hold only for one row of the other tables */
+	/* Its keys hold only for one row of the other tables. */
+	columns.select = columns.parts = NULL;
 	struct scope_table *t = scope_of_columns(m, &columns, name);
 	struct term *values = term_list(m, ",");
 
@@ -205,7 +205,7 @@ struct scope_table *lateral_query(struct emit *m, const struct ast *x, const str
 		((struct scope_column *)t->columns)[i].as =
 			term_print(m, TERM(m, how.decode, value_at(m, name, i)));
 	}
-	*ret_term = TERM(m, "json_each((SELECT json_group_array(json_array(%)) FROM (%))) AS %",
-			 values, query, term_name(m, name));
+	*ret_term = TERM(m, "json_each((SELECT json_group_array(json_array(%)) FROM (%)))", values,
+			 query);
 	return t;
 }

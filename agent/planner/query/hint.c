@@ -119,15 +119,33 @@ static struct choice choice_of(const struct bounds *b, struct base order)
 	return c;
 }
 
+/* Is it sorted by the one column that it is grouped by? Then each group is finished in turn. */
+static bool is_sorted_as_grouped(struct select *s)
+{
+	const struct ast *group = ast_find(s->x, AST_GROUP), *order = ast_find(s->x, AST_ORDER);
+
+	if (!group || !order || group->first->next || order->first->next ||
+	    group->flags & AST_F_ROLLUP)
+		return false;
+	const struct ast *name = group->first->first;
+	if (s->scope.tables->next && !ast_find(name, AST_QUALIFIER)) /* it may be an item's name */
+		return false;
+	const struct scope_column *key = bounds_base(s, name).column;
+	return key && key == bounds_base_of_by(s, order->first).column;
+}
+
 /* The rows after which the query stops if they need no sorting; 0: it reads all. */
-static int64_t rows_wanted(const struct select *s)
+static int64_t rows_wanted(struct select *s)
 {
 	const struct ast *limit = ast_find(s->x, AST_LIMIT);
 	int64_t rows = 0;
 
-	if (!limit || s->wish.unlimited || select_is_grouped(s->x) ||
+	if ((!limit && !s->wish.exists) || s->wish.unlimited ||
+	    (select_is_grouped(s->x) && !is_sorted_as_grouped(s)) ||
 	    select_has_window(ast_find(s->x, AST_ITEMS)))
 		return 0;
+	if (!limit)
+		return 1;
 	for (const struct ast *n = limit->first; n; n = n->next)
 		rows += n->kind != AST_INTEGER ? LIMIT_GUESS
 			: n->text.n > 9	       ? LIMIT_MAX
@@ -175,7 +193,7 @@ const struct term *hint_counted(struct emit *m, struct base c, unsigned query, u
 {
 	const struct term *names = names_of(m, c);
 
-	return names ? TERM(m, "(1 OR " HINT_KEY "% % % % 0*/%" HINT_END ")", names, query,
+	return names ? TERM(m, "(1 OR " HINT_KEY "% % % % 0 1*/%" HINT_END ")", names, query,
 			    1u << key, rows, search)
 		     : NULL;
 }
@@ -190,24 +208,23 @@ const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, ui
 		     : NULL;
 }
 
-const struct term *hint_unless_many(struct emit *m, struct base c, unsigned query, uint32_t keys,
-				    bool scans, const struct term *sql)
+const struct term *hint_probe(struct emit *m, const struct hint_probe *p, const struct term *sql)
 {
-	const struct term *names = names_of(m, c);
+	const struct term *names = names_of(m, p->searched);
+	struct term *arguments = term_list(m, " ");
 
-	if (!names || !fits(c.column->name))
+	if (!names || !fits(p->searched.column->name))
 		return NULL;
-	return TERM(m, HINT_MANY "% % % %*/%" HINT_END, names, query, keys,
-		    scans ? term_name(m, c.column->name) : NULL, sql);
+	term_add(m, arguments, TERM(m, "% % %", p->query, p->outer_keys, p->inner_keys));
+	term_add(m, arguments,
+		 p->scans ? term_name(m, p->searched.column->name) : term_number(m, 0));
+	term_add(m, arguments, p->tables);
+	return TERM(m, HINT_PROBE "% %*/%" HINT_END, names, arguments, sql);
 }
 
-const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql)
+const struct term *hint_table_name(struct emit *m, const struct my_table *t)
 {
-	const struct term *names = names_of(m, c);
-
-	if (!names || !fits(c.column->name))
-		return NULL;
-	return TERM(m, HINT_DENSE "% %*/%" HINT_END, names, term_name(m, c.column->name), sql);
+	return fits(t->name) ? term_name(m, t->name) : NULL;
 }
 
 static bool has_extreme(const struct ast *x)
@@ -224,7 +241,7 @@ void hint_keys(struct select *s, const struct bounds *b)
 {
 	const struct ast *order = ast_find(s->x, AST_ORDER);
 
-	if (s->scope.outer || b->n == 0) /* a subquery may run for each row, by other keys */
+	if (scope_has_tables(s->scope.outer) || b->n == 0) /* it may run for each outer row */
 		return;
 	struct base by = order ? bounds_base_of_by(s, order->first) : (struct base){0};
 	struct choice c = choice_of(b, bounds_sorts(by) ? by : (struct base){0});
@@ -238,8 +255,11 @@ void hint_keys(struct select *s, const struct bounds *b)
 	bool chooses = rows && by.column && by.column->type.base == MY_ENUM &&
 		       by.column->flags & MY_FIRST_IN_KEY; /* narrow.h */
 	bool competes = ordered || chooses || s->scope.tables->next || (c.keys[0].range && sorts);
+	/* To save the sorting of a join's groups, SQLite would even pass over a unique key. */
+	bool is_certain =
+		c.unique && !(c.n > 1 && s->scope.tables->next && ast_find(s->x, AST_GROUP));
 
-	if (c.unique || c.n == 0 || (c.n == 1 && (c.ordered || !competes)))
+	if (is_certain || c.n == 0 || (c.n == 1 && (c.ordered || !competes)))
 		return;
 	mark_keys(s, b, &c, order && !ordered && !chooses ? 0 : rows, ordered);
 }
@@ -477,27 +497,15 @@ static bool is_read_whole(struct select *s, const struct bounds *b)
 		(!ast_find(top, AST_LIMIT) || ast_find(top, AST_GROUP)));
 }
 
-const struct term *hint_filters(struct select *s, const struct bounds *b)
+const struct term *hint_samples(struct select *s, const struct bounds *b, int64_t query)
 {
 	struct emit *m = s->m;
 	const struct term *all = NULL, *tables = NULL;
-	unsigned n = 0;
 
-	if (!s->scope.tables->next || !b->n || !may_repeat(m) || !is_read_whole(s, b) ||
-	    choice_of(b, (struct base){0}).unique)
-		return NULL;
-	for (const struct scope_table *t = s->scope.tables; t; t = t->next) {
-		if (bounds_place(s, t))
-			continue;
-		n++;
-		if (t->stored && fits(t->stored->table.name))
-			tables = joined(m, "% %", tables, term_name(m, t->stored->table.name));
-	}
-	const struct scope_hint *key = s->scope.hints;
-	while (key && key->query < 0)
-		key = key->next;
-	int64_t query = key ? key->query : m->names++;
-	for (const struct scope_table *t = s->scope.tables; t && n > 1; t = t->next) {
+	for (const struct scope_table *t = s->scope.tables; t; t = t->next)
+		if (t->stored && !bounds_place(s, t))
+			tables = joined(m, "% %", tables, hint_table_name(m, &t->stored->table));
+	for (const struct scope_table *t = s->scope.tables; t && may_repeat(m); t = t->next) {
 		struct filter f = {.s = s, .table = t, .nodes_left = FILTER_NODES_MAX};
 		const struct term *test = NULL;
 		for (uint32_t i = bounds_place(s, t) ? b->n : 0; i < b->n; i++)
@@ -509,4 +517,19 @@ const struct term *hint_filters(struct select *s, const struct bounds *b)
 					  names, query, tables, test));
 	}
 	return all;
+}
+
+const struct term *hint_filters(struct select *s, const struct bounds *b)
+{
+	const struct scope_hint *key = s->scope.hints;
+	unsigned required_n = 0;
+
+	if (!s->scope.tables->next || !b->n || !may_repeat(s->m) || !is_read_whole(s, b) ||
+	    choice_of(b, (struct base){0}).unique)
+		return NULL;
+	for (const struct scope_table *t = s->scope.tables; t; t = t->next)
+		required_n += !bounds_place(s, t);
+	while (key && key->query < 0)
+		key = key->next;
+	return required_n > 1 ? hint_samples(s, b, key ? key->query : s->m->names++) : NULL;
 }

@@ -52,12 +52,19 @@ const struct term *hint_counted(struct emit *m, struct base c, unsigned query, u
  * `very`: with not much more than the square root of that. */
 const struct term *hint_if_few(struct emit *m, struct base c, unsigned query, uint32_t keys,
 			       bool very, const struct term *condition);
-/* Any SQL, which is omitted if there is a race and none of the keys has won. With `scans`, it reads
- * all rows with one value of the column, and is also omitted if that is too much for each winner.
- */
-const struct term *hint_unless_many(struct emit *m, struct base c, unsigned query, uint32_t keys,
-				    bool scans, const struct term *sql);
-/* Any SQL, which is omitted if the column has many rows for each value. */
-const struct term *hint_unless_dense(struct emit *m, struct base c, const struct term *sql);
+/* A condition that is always true, but has the store sample those that no key serves; or NULL. */
+const struct term *hint_samples(struct select *s, const struct bounds *b, int64_t query);
+
+/* The arguments of HINT_PROBE. */
+struct hint_probe {
+	struct base searched;
+	unsigned query;
+	uint32_t outer_keys, inner_keys;
+	bool scans;		   /* it may have to read all rows with one value */
+	const struct term *tables; /* from hint_table_name(); NULL: the query does not stop early */
+};
+/* Any SQL, which is omitted if the store prefers a list to probes. */
+const struct term *hint_probe(struct emit *m, const struct hint_probe *p, const struct term *sql);
+const struct term *hint_table_name(struct emit *m, const struct my_table *t);
 
 #endif

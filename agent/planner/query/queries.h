@@ -19,6 +19,7 @@ struct wish {
 	bool apart;	/* a derived table, CTE or view, not a part of an expression */
 	bool bare;	/* only its items, for RETURNING */
 	bool only;	/* its one item fails if there are several rows */
+	bool exists;	/* only whether it has a row matters */
 	bool unlimited; /* without its LIMIT: all rows are counted */
 	/* One part of GROUP BY … WITH ROLLUP: with this many keys and no later clauses. */
 	bool rolled;

@@ -350,6 +350,7 @@ const struct term *select_resolve(struct emit *m, const struct ast *x, const str
 	m->scope = s->scope.outer;
 	m->select = around;
 	m->beside = beside;
-	*ret_columns = (struct plan_columns){s->columns, s->n, w->rolled ? NULL : s};
+	*ret_columns = (struct plan_columns){
+		.columns = s->columns, .n = s->n, .select = w->rolled ? NULL : s};
 	return query;
 }

@@ -283,6 +283,17 @@ static void forget_tables(struct plan_columns *all)
 	}
 }
 
+/* Are its rows simply those of its SELECTs? */
+static bool is_concatenation(const struct ast *compound)
+{
+	for (const struct ast *x = compound->first; x; x = x->next) {
+		const struct ast *part = x->kind == AST_BRANCH ? x->first : x;
+		if (part->kind != AST_SELECT || has_clauses(part))
+			return false;
+	}
+	return !compares(compound);
+}
+
 static const struct term *united(struct emit *m, const struct ast *x, struct wish w,
 				 struct plan_columns *all)
 {
@@ -296,6 +307,7 @@ static const struct term *united(struct emit *m, const struct ast *x, struct wis
 	for (struct select *s = *w.united; converts && s != others && emit_ok(m); s = s->next)
 		select_convert(s, all->columns);
 	forget_tables(all);
+	all->parts = !converts && is_concatenation(x) && !recursive_cte(m, x) ? selects : NULL;
 	return query;
 }
 
@@ -335,6 +347,8 @@ const struct term *union_resolve(struct emit *m, const struct ast *x, const stru
 		ast_find(x, AST_BRANCH)
 			? united(m, x, named, ret_columns)
 			: queries_resolve_as(m, ast_find_query(x), &named, ret_columns);
+	if (!ast_find(x, AST_BRANCH))
+		ret_columns->parts = NULL;
 	if (recursive_cte(m, x)) /* LIMIT ends the recursion */
 		return TERM(m, "%%", query, sort_limit(m, ast_find(x, AST_LIMIT), false));
 	return union_sort(m, x, w, query, ret_columns);

@@ -8,6 +8,8 @@
 
 #include "agent/store/hints/mark.h"
 
+#define DENSE_ROWS 32 /* rows per value from which seeking the next value beats scanning */
+
 /* The rows of a table, or with `column` those for each value of a column that begins an index.
  * 0: there is no such figure, or it cannot be read. */
 int64_t estimate_rows(const struct marked *m, const char *table, const char *column);

@@ -4,6 +4,7 @@
 #include "agent/store/hints/estimate.h"
 #include "agent/store/hints/filter.h"
 #include "agent/store/hints/members.h"
+#include "agent/store/hints/probe_choice.h"
 #include "agent/store/hints/race.h"
 #include "agent/store/hints/word_index.h"
 #include "common/proto/privileges.h"
@@ -11,7 +12,6 @@
 
 #include <stdlib.h>
 
-#define DENSE_ROWS 32 /* rows per value from which seeking the next value beats scanning */
 #define MARK_BYTES_MAX (HINT_NAME_MAX + 128) /* maximum growth of the query per mark */
 
 static bool is_dense(const struct marked *m, const struct hint_mark *k)
@@ -217,6 +217,8 @@ static bool rewrite(struct marked *m, struct hinted *h)
 	for (struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
 		if (k->kind == HINTED_DENSE)
 			k->dropped = is_dense(m, k);
+		if (k->kind == HINTED_PROBE)
+			k->dropped = probe_choice_lists(m, k);
 		if (k->kind == HINTED_WORDS || k->kind == HINTED_TOTALS)
 			find_words(m, k, h);
 		if (k->kind == HINTED_MEMBERS)

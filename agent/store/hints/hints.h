@@ -9,6 +9,7 @@
  *   - few: an EXISTS is answered from the side of its subquery if that has few rows.
  *   - many: rows are read in the order of the index on an ENUM column if the other indexes find
  *     many rows.
+ *   - probe: an IN runs its subquery for each outer row if there are few (probe_choice.h).
  *   - words: MATCH is tried only on the rows that a full-text index names (word_index.h).
  *   - totals: that index supplies the figures for the relevance, in place of a scan.
  *   - members: MEMBER OF, JSON_CONTAINS and JSON_OVERLAPS are tried only on the rows that a

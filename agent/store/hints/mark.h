@@ -16,8 +16,10 @@ struct hint_mark {
 	struct slice inside;	/* the piece of the query's text */
 	/* What was decided. */
 	double likelihood; /* HINTED_KEY, HINTED_FILTER; 0: not known */
+	bool raced;	   /* HINTED_KEY: its rows were counted */
+	double rows;	   /* HINTED_KEY: it has won with at most so many; 0: it has not */
 	bool tiny;	   /* HINTED_FILTER: the table has a few dozen rows at most */
-	bool dropped;	   /* HINTED_DENSE, HINTED_FEW, HINTED_MANY */
+	bool dropped;	   /* HINTED_DENSE, HINTED_FEW, HINTED_MANY, HINTED_PROBE */
 	uint32_t param;	   /* has the rowids that were found, or HINTED_TOTALS; 0: none */
 };
 

@@ -13,7 +13,7 @@
 #define LOSER_TO_ORDER 0.9
 
 struct race_numbers {
-	int64_t query, keys, limit, ordered;
+	int64_t query, keys, limit, ordered, small;
 };
 
 struct runner {
@@ -21,18 +21,20 @@ struct runner {
 	struct buf sql;		/* without the number after OFFSET */
 	double table_rows, rows_max;
 	double rows; /* upper bound; 0: not known */
+	bool is_in;
 };
 
 static struct race_numbers numbers_of(const struct hint_mark *k)
 {
 	return (struct race_numbers){mark_number(k, 0), mark_number(k, 1), mark_number(k, 2),
-				     mark_number(k, 3)};
+				     mark_number(k, 3), mark_number(k, 4)};
 }
 
 static void add_condition(struct marked *m, struct runner *r, struct hint_mark *k, int64_t limit)
 {
 	if (!r->last) {
 		r->table_rows = (double)estimate_rows(m, k->table, NULL);
+		r->is_in = r->table_rows > SAMPLE_ROWS_MIN;
 		r->rows_max = fmin(r->table_rows / TABLE_SHARE, RACE_ROWS_MAX);
 		if (limit > 0)
 			r->rows_max = fmin(r->rows_max, sqrt((double)limit * r->table_rows));
@@ -61,11 +63,6 @@ static int has_more(const struct marked *m, struct runner *r, double rows)
 	return more;
 }
 
-static bool is_in(const struct runner *r)
-{
-	return r->last && r->table_rows > SAMPLE_ROWS_MIN;
-}
-
 /* Counts each key's rows, with a limit that grows each round. Returns whether some key has won, by
  * having no more rows than the limit. */
 static bool run_rounds(const struct marked *m, struct runner *runners)
@@ -75,11 +72,11 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 	for (double rows = FIRST_ROWS; goes_on && !won; rows *= GROWTH) {
 		goes_on = false;
 		for (struct runner *r = runners; r < runners + HINT_KEYS_MAX; r++) {
-			if (!is_in(r) || (rows > FIRST_ROWS && rows / GROWTH >= r->rows_max))
+			if (!r->is_in || (rows > FIRST_ROWS && rows / GROWTH >= r->rows_max))
 				continue;
 			int more = has_more(m, r, fmin(rows, r->rows_max));
 			if (more < 0)
-				r->table_rows = 0;
+				r->is_in = false;
 			if (more == 0)
 				r->rows = fmin(rows, r->rows_max);
 			won |= more == 0;
@@ -89,19 +86,32 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 	return won;
 }
 
+static void take_count(void *ctx, sqlite3_stmt *stmt)
+{
+	*(double *)ctx = sqlite3_column_double(stmt, 0);
+}
+
+/* A few rows of a small table may be joined to many of a large one, so these keys run last. */
+static void run_small(const struct marked *m, struct runner *runners)
+{
+	for (struct runner *r = runners; r < runners + HINT_KEYS_MAX; r++) {
+		if (r->table_rows != SAMPLE_ROWS_MIN || !numbers_of(r->last).small)
+			continue;
+		char *sql = sqlite3_mprintf("SELECT count(*) FROM main.\"%w\"", r->last->table);
+		double rows = 0;
+		if (sql && mark_query(m, slice_str(sql), take_count, &rows) == 1) {
+			rows = fmin(ceil(rows / TABLE_SHARE), r->rows_max);
+			r->rows = has_more(m, r, rows) == 0 ? rows : 0;
+		}
+		sqlite3_free(sql);
+	}
+}
+
 static bool is_few(struct marked *m, const struct hint_mark *k, double rows)
 {
 	double table_rows = (double)estimate_rows(m, k->table, NULL);
 
 	return rows < table_rows && (!mark_number(k, 2) || rows * rows <= SCANS_MAX * table_rows);
-}
-
-static bool is_worth_searching(struct marked *m, const struct hint_mark *k, double times)
-{
-	char column[HINT_NAME_MAX];
-
-	return !mark_name(k, 2, column) || times * (double)estimate_rows(m, k->table, column) <=
-						   (double)estimate_rows(m, k->table, NULL);
 }
 
 /* The fewest rows that one of these keys has won with; 0: none has. No keys stand for all. */
@@ -124,8 +134,22 @@ static void tell(struct marked *m, int64_t query, const struct runner *runners)
 		if ((k->kind != HINTED_FEW && k->kind != HINTED_MANY) || n.query != query)
 			continue;
 		double rows = fewest_rows(runners, n.keys);
-		k->dropped = k->kind == HINTED_FEW ? rows && is_few(m, k, rows)
-						   : !rows || !is_worth_searching(m, k, rows);
+		k->dropped = k->kind == HINTED_FEW ? rows && is_few(m, k, rows) : !rows;
+	}
+}
+
+/* A key's likelihood is in its last condition. If the order has won, SQLite must not take the
+ * others for selective either. */
+static void weigh_losers(struct marked *m, int64_t query, const struct runner *runners)
+{
+	for (struct hint_mark *k = m->marks; k < m->marks + m->n; k++) {
+		struct race_numbers n = numbers_of(k);
+		if (k->kind != HINTED_KEY || n.query != query || k->likelihood ||
+		    fewest_rows(runners, n.keys))
+			continue;
+		for (unsigned key = 0; key < HINT_KEYS_MAX; key++)
+			if (n.keys >> key & 1 && runners[key].is_in)
+				k->likelihood = runners[key].last->likelihood;
 	}
 }
 
@@ -146,17 +170,24 @@ static void run_one(struct marked *m, unsigned first, bool *seen)
 	}
 	bool won = run_rounds(m, runners), has_run = false;
 	double loser = won ? LOSER : race.ordered ? LOSER_TO_ORDER : 0;
+	if (!won)
+		run_small(m, runners);
 	for (struct runner *r = runners; r < runners + HINT_KEYS_MAX; r++) {
 		/* Rounded to a power of two, so that query texts repeat and stay in the cache. */
 		double p = r->rows ? exp2(floor(log2(r->rows / 4 / r->table_rows))) : loser;
 		if (!p && r->rows_max == r->table_rows / TABLE_SHARE)
 			p = LOSER;
-		if (is_in(r) && p && (!r->last->likelihood || p < r->last->likelihood))
+		if (r->is_in && p && (!r->last->likelihood || p < r->last->likelihood))
 			r->last->likelihood = p;
-		has_run |= is_in(r);
-		if (r->last)
-			buf_done(&r->sql);
+		has_run |= r->is_in || r->rows;
+		if (!r->last)
+			continue;
+		r->last->raced = r->is_in;
+		r->last->rows = r->rows;
+		buf_done(&r->sql);
 	}
+	if (!won && race.ordered)
+		weigh_losers(m, race.query, runners);
 	if (has_run)
 		tell(m, race.query, runners);
 }
@@ -168,4 +199,28 @@ void race_run(struct marked *m)
 	for (unsigned i = 0; i < m->n; i++)
 		if (m->marks[i].kind == HINTED_KEY && !seen[i])
 			run_one(m, i, seen);
+}
+
+static bool is_key_among(const struct hint_mark *k, int64_t query, int64_t keys)
+{
+	return k->kind == HINTED_KEY && numbers_of(k).query == query && numbers_of(k).keys & keys;
+}
+
+bool race_has_run(const struct marked *m, int64_t query, int64_t keys)
+{
+	for (const struct hint_mark *k = m->marks; k < m->marks + m->n; k++)
+		if (k->raced && is_key_among(k, query, keys))
+			return true;
+	return false;
+}
+
+struct race_winner race_first_winner(const struct marked *m, int64_t query, int64_t keys)
+{
+	struct race_winner first = {0};
+
+	for (const struct hint_mark *k = m->marks; k < m->marks + m->n; k++)
+		if (k->rows && is_key_among(k, query, keys) &&
+		    (!first.key || numbers_of(k).keys < first.key))
+			first = (struct race_winner){numbers_of(k).keys, k->rows};
+	return first;
 }

@@ -4,8 +4,8 @@
  * All keys are counted in rounds, each up to eight times as far as the one before, until the first
  * one runs out of rows. So the work is in proportion to what the query will do anyway. Counting
  * stops at RACE_ROWS_MAX rows, or at the point from which reading the rows in the wanted order and
- * stopping at the LIMIT is cheaper than sorting them. Tables without statistics, or with few rows,
- * are left to SQLite.
+ * stopping at the LIMIT is cheaper than sorting them. Tables without statistics are left to SQLite.
+ * So are small ones, unless the mark asks otherwise and no other key has won.
  *
  * Threads: the connection's.
  */
@@ -16,7 +16,17 @@
 
 #define RACE_ROWS_MAX 16384
 
-/* Sets `likelihood` in the marks of keys, and `dropped` in those of HINTED_FEW and HINTED_MANY. */
+struct race_winner {
+	int64_t key; /* its bit; 0: there is none */
+	double rows;
+};
+
+/* Decides the marks of keys, and sets `dropped` in those of HINTED_FEW and HINTED_MANY. */
 void race_run(struct marked *m);
+
+/* These tell the result for some keys of a SELECT, each of which must have a mark of its own. */
+bool race_has_run(const struct marked *m, int64_t query, int64_t keys);
+/* Of those that have won, the one with the lowest bit. */
+struct race_winner race_first_winner(const struct marked *m, int64_t query, int64_t keys);
 
 #endif

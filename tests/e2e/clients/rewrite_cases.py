@@ -10,11 +10,15 @@ TABLES = [
        tare TINYINT AS (COALESCE(grams, 0) + 1) STORED, hour INT AS (HOUR(added)) STORED,
        KEY (tare), KEY (hour))""",
     "CREATE TABLE job (id INT PRIMARY KEY, tries INT, state VARCHAR(9), KEY (tries), KEY (state))",
+    "CREATE TABLE visit (id INT PRIMARY KEY, added DATETIME, KEY (added))",
     """CREATE VIEW sold AS SELECT s.id, s.buyer, l.article, 1 AS one, COALESCE(l.article, 0) AS known
        FROM sale s JOIN line l ON l.sale = s.id""",
     "CREATE VIEW sold_again AS SELECT buyer, article, one + 1 AS two FROM sold WHERE id < 13",
     "CREATE VIEW codes AS SELECT code, COUNT(*) AS n FROM sale GROUP BY code",
     "CREATE VIEW totals AS SELECT buyer, COUNT(*) AS n FROM sale GROUP BY buyer",
+    """CREATE VIEW buyer_totals AS SELECT b.id, b.name, COUNT(s.id) AS n FROM buyer b
+       LEFT JOIN sale s ON s.buyer = b.id GROUP BY b.id""",
+    "CREATE VIEW events AS SELECT id, buyer, code FROM sale UNION ALL SELECT -id, article, 'b' FROM line",
     "CREATE VIEW nested0 AS SELECT s.id FROM buyer b JOIN sale s ON LOWER(s.code) = LOWER(b.city)",
     *(f"CREATE VIEW nested{i + 1} AS SELECT * FROM nested{i}" for i in range(12)),  # as deep as SQLite allows
 ]
@@ -28,6 +32,7 @@ ROWS = [
     "INSERT INTO line VALUES (20, 10, 1), (21, 10, NULL), (22, 11, 1), (23, 13, 2), (24, 14, 9)",
     """INSERT INTO article (id, ean, grams, added)
        VALUES (1, NULL, 5, '2024-01-01 10:00:00'), (2, NULL, NULL, '2024-01-01 12:00:00'), (3, 7, 6, NULL)""",
+    "INSERT INTO visit VALUES (1, '2024-01-01 23:59:59'), (2, '2024-01-02'), (3, '2024-01-02')",
     # The store searches for rare values only among many common ones.
     "INSERT INTO job VALUES (1, -1, 'bad'), (2, 1, 'new'), (3, 4, 'Wait'), (4, NULL, NULL), (5, 3, 'SENT'), "
     + ", ".join(f"({i}, 0, 'done')" for i in range(6, 2000)),
@@ -76,6 +81,12 @@ FIRES, MUST_NOT, MAY = True, False, None
 # For each rule: whether it fires, the statements, and their rows.
 CASES = {
     "fold_constants": [
+        (FIRES, "SELECT id FROM sale WHERE buyer = COALESCE(1, buyer)", "10 11"),
+        (FIRES, "SELECT id FROM sale WHERE code = IFNULL('A', code)", "10 11"),
+        (MUST_NOT, "SELECT id FROM sale WHERE buyer = COALESCE(NULL, buyer)", "10 11 12 13"),
+        (MUST_NOT, "SELECT id FROM sale WHERE code = COALESCE(0, code)", ""),
+        (MAY, """PREPARE p FROM 'SELECT id FROM buyer WHERE id = COALESCE(?, id)'; SET @v = 2, @none = NULL;
+              EXECUTE p USING @v; EXECUTE p USING @none; EXECUTE p USING @v""", "2 1 2 3 4 2"),
         (FIRES, "SELECT id FROM sale WHERE 1 = 0 OR buyer = 1", "10 11"),
         (FIRES, "SELECT id FROM sale WHERE 2 IS NULL OR buyer = 2", "12"),
         (FIRES, "SELECT id FROM sale WHERE ('b' = '' AND tries = 0) OR code = 'b'", "12"),
@@ -99,6 +110,9 @@ CASES = {
         (MUST_NOT, "SELECT id FROM sale WHERE NOT (buyer <=> 1)", "12 13 14"),
     ],
     "inner_join": [
+        (FIRES, """SELECT b.id, d.id FROM buyer b LEFT JOIN sale s ON s.buyer = b.id
+                LEFT JOIN LATERAL (SELECT id FROM line WHERE sale = s.id ORDER BY id LIMIT 1) d ON TRUE
+                WHERE s.tries < 2""", "1,20 1,22 2,NULL"),
         (FIRES, "SELECT b.id, s.id FROM buyer b LEFT JOIN sale s ON s.buyer = b.id WHERE s.tries IN (1, 2)",
          "2,12 3,13"),
         (FIRES, "SELECT b.id, s.id FROM sale s RIGHT JOIN buyer b ON s.buyer = b.id WHERE s.tries + 1 > 2",
@@ -119,6 +133,9 @@ CASES = {
                    LEFT JOIN line l ON l.sale = s.id""", "1,20 1,21 1,22 2,NULL 3,23 4,NULL"),
     ],
     "anti_join": [
+        (MUST_NOT, """SELECT b.id, s.id FROM buyer b LEFT JOIN sale s ON s.buyer = b.id
+                   LEFT JOIN LATERAL (SELECT s.id AS x FROM line WHERE s.tries > 0 LIMIT 1) d ON TRUE
+                   WHERE d.x IS NULL""", "1,10 1,11 4,NULL"),
         (FIRES, "SELECT b.id FROM buyer b LEFT JOIN sale s ON s.buyer = b.id WHERE s.id IS NULL", "4"),
         (FIRES, """SELECT b.id FROM buyer b LEFT JOIN sale s ON s.buyer = b.id AND s.tries > 0
                 WHERE s.buyer IS NULL""", "1 4"),
@@ -183,6 +200,21 @@ CASES = {
         (MAY, doubling_ctes(7), "1 2 3 4"),
     ],
     "push_condition": [
+        (MUST_NOT, """SELECT COUNT(*) FROM (SELECT DISTINCT name FROM buyer GROUP BY id) d
+                   WHERE name LIKE 'a%'""", "1"),
+        (FIRES, "SELECT id, n FROM buyer_totals WHERE name LIKE 'a%'", "1,2 2,1"),
+        (FIRES, "SELECT id, n FROM buyer_totals WHERE LOWER(name) = LOWER('BOB')", "3,1"),
+        (MUST_NOT, "SELECT n FROM codes WHERE code LIKE 'a%'", "2"),
+        (FIRES, "SELECT id FROM events WHERE buyer = 1", "-20 -22 10 11"),
+        (FIRES, "SELECT id FROM events WHERE id < 11", "-20 -21 -22 -23 -24 10"),
+        (MUST_NOT, """SELECT id FROM (SELECT id FROM sale UNION ALL SELECT id FROM line ORDER BY id LIMIT 2) d
+                   WHERE id > 10""", "11"),
+        (MUST_NOT, """SELECT id FROM ((SELECT id FROM sale UNION ALL SELECT id FROM line)
+                   ORDER BY id LIMIT 2) d WHERE id > 10""", "11"),
+        (MUST_NOT, """SELECT n FROM (SELECT id AS n FROM sale UNION ALL SELECT code FROM sale) d
+                   WHERE n < '2'""", "10 11 12 13 14"),
+        (FIRES, """SELECT n FROM (SELECT added, COUNT(*) AS n FROM visit GROUP BY added) d
+                WHERE added >= '2024-01-01' + INTERVAL 1 DAY""", "2"),
         (FIRES, "SELECT n FROM codes WHERE code = 'A'", "2"),
         (FIRES, "SELECT b.id, c.n FROM buyer b LEFT JOIN codes c ON c.code IN ('a', 'x') AND b.id = 1",
          "1,2 2,NULL 3,NULL 4,NULL"),
@@ -198,6 +230,13 @@ CASES = {
                    SELECT n FROM c WHERE code = 'b' UNION ALL SELECT n FROM (TABLE c) d""", "1 1 1 1 2"),
     ],
     "push_join_key": [
+        (FIRES, "SELECT n FROM totals WHERE buyer IN (SELECT id FROM buyer WHERE name = 'ann')", "1 2"),
+        (FIRES, """SELECT n FROM totals t
+                WHERE EXISTS (SELECT 1 FROM line l WHERE l.article = t.buyer AND l.id = 22)""", "2"),
+        (FIRES, "SELECT id FROM events WHERE buyer IN (SELECT id FROM buyer WHERE id = 2)", "-23 12"),
+        (MUST_NOT, "SELECT n FROM totals WHERE buyer NOT IN (SELECT id FROM buyer WHERE id = 1)", "1 1"),
+        (MUST_NOT, """SELECT s.id FROM sale s JOIN (SELECT DISTINCT sale FROM line WHERE id = 22) d
+                   ON d.sale = s.id WHERE s.tries = 0""", "11"),
         (FIRES, "SELECT b.id, t.n FROM buyer b LEFT JOIN totals t ON t.buyer = b.id WHERE b.id IN (1, 4)",
          "1,2 4,NULL"),
         (FIRES, "SELECT b.id, t.n FROM buyer b JOIN totals t ON t.buyer = b.id WHERE b.name = 'ann'",
@@ -209,6 +248,10 @@ CASES = {
               SELECT t.n FROM main.buyer b JOIN t ON t.buyer = b.id WHERE b.id = 1""", "2"),
     ],
     "exists_to_in": [
+        (FIRES, """SELECT EXISTS (SELECT * FROM buyer b
+                WHERE EXISTS (SELECT 1 FROM sale s WHERE s.buyer = b.id AND s.id = 12))""", "1"),
+        (FIRES, """!DELETE FROM line WHERE EXISTS (SELECT 1 FROM sale s
+                WHERE s.id = line.sale AND s.buyer = 1); SELECT id FROM line""", "23 24"),
         (FIRES, """SELECT id FROM buyer b WHERE EXISTS (SELECT 1 FROM sale s JOIN line l ON l.sale = s.id
                 WHERE s.buyer = b.id AND l.article = 1)""", "1"),
         (FIRES, """SELECT id FROM buyer b WHERE EXISTS (SELECT 1 FROM sale s
@@ -223,6 +266,12 @@ CASES = {
          "1 2 3 4"),
     ],
     "correlate_in": [
+        (FIRES, """SELECT l.id, d.id FROM line l LEFT JOIN (SELECT id FROM sale
+                WHERE id = 14 AND buyer NOT IN (SELECT id FROM buyer)) d ON d.id = l.sale WHERE l.id = 24""",
+         "24,NULL"),
+        (FIRES, """SELECT id FROM sale WHERE id = 14
+                AND buyer NOT IN (SELECT sale FROM line
+                WHERE id < 22 AND article NOT IN (SELECT id FROM article))""", "14"),
         (FIRES, "SELECT id FROM buyer WHERE id IN (1, 4) AND id IN (SELECT buyer FROM sale)", "1"),
         (FIRES, "SELECT id FROM buyer WHERE id IN (1, 4) AND id NOT IN (SELECT buyer FROM sale)", ""),
         (FIRES, "SELECT id FROM sale WHERE id IN (10, 12) AND tries IN (SELECT buyer FROM sale)", "12"),
@@ -230,14 +279,25 @@ CASES = {
                 AND id NOT IN (SELECT buyer FROM sale WHERE buyer IS NOT NULL)""", "4"),
         (FIRES, """SELECT id FROM buyer WHERE id IN (1, 4)
                 AND id NOT IN (SELECT buyer FROM sale WHERE id IS NOT NULL)""", ""),
-        (MUST_NOT, """!UPDATE buyer SET city = 'x' WHERE id IN (1, 4) AND id IN (SELECT buyer FROM sale);
-                   SELECT id FROM buyer WHERE city = 'x'""", "1"),
+        (FIRES, """!UPDATE buyer SET city = 'x' WHERE id IN (1, 4) AND id IN (SELECT buyer FROM sale);
+                SELECT id FROM buyer WHERE city = 'x'""", "1"),
         (MUST_NOT, """!INSERT INTO line SELECT id + 20, id, 3 FROM sale
                    WHERE id IN (10, 11) AND buyer NOT IN (SELECT sale FROM line); SELECT id FROM line""",
          "20 21 22 23 24 30 31"),
-        (MUST_NOT, "SELECT id FROM sale WHERE id = 14 AND buyer NOT IN (SELECT id FROM buyer)", ""),
-        (MUST_NOT, """SELECT b.id FROM buyer b LEFT JOIN sale s ON s.buyer = b.id
-                   WHERE b.id = 4 AND s.id NOT IN (SELECT sale FROM line)""", ""),
+        (MUST_NOT, """!UPDATE sale SET buyer = 9 WHERE id IN (10, 11)
+                   AND buyer IN (SELECT buyer FROM (SELECT DISTINCT buyer FROM sale WHERE id = 10) d);
+                   SELECT id FROM sale WHERE buyer = 9""", "10 11"),
+        (FIRES, "SELECT id FROM sale WHERE id = 14 AND buyer NOT IN (SELECT id FROM buyer)", ""),
+        (FIRES, "SELECT id FROM sale WHERE id = 14 AND buyer NOT IN (SELECT id FROM buyer WHERE id > 9)",
+         "14"),
+        (MUST_NOT, """SELECT id FROM sale WHERE id IN (13, 14)
+                   AND (tries = 3 OR buyer NOT IN (SELECT id FROM buyer))""", "14"),
+        (FIRES, """SELECT b.id FROM buyer b LEFT JOIN sale s ON s.buyer = b.id
+                WHERE b.id = 4 AND s.id NOT IN (SELECT sale FROM line)""", ""),
+        (FIRES, "SELECT id FROM events WHERE buyer = 1 AND id IN (SELECT sale FROM line)", "10 11"),
+        (FIRES, "SELECT id FROM buyer WHERE id IN (SELECT buyer FROM sale) ORDER BY id DESC LIMIT 2", "2 3"),
+        (FIRES, """SELECT id FROM buyer WHERE id IN (SELECT buyer FROM sale WHERE id = 13)
+                AND id IN (SELECT s.buyer FROM sale s JOIN line l ON l.sale = s.id)""", "3"),
         (MUST_NOT, "SELECT id FROM buyer WHERE id = 4 AND (id IN (SELECT buyer FROM sale)) IS NULL", "4"),
     ],
     "row_not_in": [
@@ -249,6 +309,8 @@ CASES = {
                    (SELECT s.id, l.id FROM line l RIGHT JOIN sale s ON l.sale = s.id)""", "10 11 13 14"),
     ],
     "expression_join": [
+        (FIRES, """SELECT b.id, s.id FROM buyer b JOIN sale s ON CAST(s.code AS CHAR) = CAST(b.city AS CHAR)
+                WHERE s.tries = 2""", "3,13"),
         (FIRES, "SELECT b.id, s.id FROM buyer b JOIN sale s ON LOWER(s.code) = LOWER(b.city)", "3,13"),
         (FIRES, """SELECT x.id, y.id FROM buyer x LEFT JOIN buyer y ON TRIM(y.city) = TRIM(x.city)
                 AND y.id > 1""", "1,2 2,2 3,3 4,NULL"),
@@ -264,6 +326,11 @@ CASES = {
         (MAY, "SELECT id FROM nested12", "13"),
     ],
     "rare_values": [
+        (MAY, """WITH c AS (SELECT id, sale FROM line) SELECT a.id, b.id FROM job a, c c1, c c2, job b
+              WHERE a.id = c1.sale AND c2.sale = b.id AND c2.id = c1.id + 1 AND (a.id = 11 OR b.tries = 9)""",
+         "11,13"),
+        (FIRES, "SELECT j.id FROM job j JOIN sale s ON s.buyer = j.id WHERE j.state = 'new' OR s.buyer = 3",
+         "2 3"),
         (FIRES, "SELECT id FROM job WHERE tries <> 0", "1 2 3 5"),
         (FIRES, "SELECT id FROM job WHERE tries NOT IN (3, 0)", "1 2 3"),
         (FIRES, "SELECT id FROM job WHERE state NOT IN ('DONE', 'sent')", "1 2 3"),
@@ -287,6 +354,8 @@ CASES = {
               SET time_zone = '+00:00'""", "1"),
     ],
     "drop_grouping": [
+        (MUST_NOT, """SELECT b.id, COUNT(*) FROM buyer b JOIN sale s ON s.buyer = b.id WHERE s.tries >= 0
+                   GROUP BY id ORDER BY 2 DESC LIMIT 1""", "1,2"),
         (FIRES, "SELECT id, name FROM buyer GROUP BY id ORDER BY id DESC LIMIT 2", "3,bob 4,NULL"),
         (FIRES, """SELECT s.id, b.name FROM sale s LEFT JOIN buyer b ON b.id = s.buyer
                 GROUP BY s.id ORDER BY s.id""", "10,ann 11,ann 12,Ann 13,bob 14,NULL"),
@@ -296,6 +365,37 @@ CASES = {
         (MUST_NOT, "SELECT id, COUNT(*) FROM buyer GROUP BY id ORDER BY id", "1,1 2,1 3,1 4,1"),
     ],
 }
+
+# Statements on LARGE_ROWS, and whether their last subquery runs for each outer row instead of once.
+# Nearly all sales have the same number of tries, so each search for it could read them all.
+PROBES = {
+    "SELECT id FROM sale WHERE id < 99 AND tries IN (SELECT tries FROM sale WHERE buyer + id < 0)": False,
+    "SELECT id FROM sale WHERE id < 99 AND tries IN (SELECT tries FROM sale)": True,
+    "SELECT id FROM sale WHERE id < 99 AND buyer IN (SELECT buyer FROM sale WHERE tries + id < 0)": True,
+    "SELECT id FROM sale WHERE tries NOT IN (SELECT tries FROM sale WHERE buyer + id > 0) LIMIT 1": False,
+    "SELECT id FROM sale WHERE buyer IN (SELECT id FROM buyer WHERE city > 'c1')": False,
+    "SELECT id FROM sale WHERE buyer IN (SELECT id FROM buyer WHERE city > 'c1') LIMIT 5": True,
+    "SELECT id FROM sale WHERE buyer IN (SELECT id FROM buyer WHERE city = 'c1') LIMIT 5": False,
+    "SELECT id FROM sale WHERE buyer IN (SELECT id FROM buyer WHERE name = 'n1') LIMIT 5": False,
+    "SELECT id FROM sale WHERE buyer IN (SELECT id FROM job) LIMIT 5": False,
+    "SELECT EXISTS (SELECT * FROM sale WHERE buyer IN (SELECT id FROM buyer WHERE city > 'c1'))": True,
+    """SELECT d.id FROM buyer b JOIN LATERAL (SELECT id FROM sale WHERE buyer = b.id LIMIT 2) d
+       WHERE b.id = 7 AND b.id IN (SELECT article FROM line)""": True,
+    "SELECT id FROM sale WHERE code LIKE 'c77' ESCAPE '|' AND buyer NOT IN (SELECT id FROM buyer)": True,
+    "SELECT id FROM events WHERE buyer = 7 AND id IN (SELECT sale FROM line)": True,
+    """SELECT id FROM sale WHERE buyer IN (SELECT id FROM buyer WHERE name = 'n1')
+       AND id IN (SELECT sale FROM line)""": True,
+}
+
+# Statements on LARGE_ROWS that read no whole table, except one that is computed and named d.
+SEARCHES = [
+    "SELECT n FROM buyer_totals d WHERE name LIKE 'n177%'",
+    "SELECT n FROM totals d WHERE buyer IN (SELECT article FROM line WHERE sale = 7)",
+    "SELECT id FROM sale WHERE buyer = COALESCE(7, buyer)",
+    "SELECT l.id FROM sale s JOIN line l ON l.sale = s.id WHERE s.id = 7 OR l.article = 99",
+    """SELECT id FROM line l WHERE EXISTS (SELECT 1 FROM buyer b
+       WHERE b.id = l.article AND b.name = BINARY 'n777')""",
+]
 
 # For each rule: a statement on LARGE_ROWS, and the step of SQLite's plan that it has only without the rule.
 PLANS = {

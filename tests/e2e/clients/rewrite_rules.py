@@ -3,7 +3,7 @@ import re
 import sys
 
 from cluster import Cluster, attempt, check, check_error
-from rewrite_cases import CASES, LARGE_ROWS, PLANS, ROWS, TABLES, outcome
+from rewrite_cases import CASES, LARGE_ROWS, PLANS, PROBES, ROWS, SEARCHES, TABLES, outcome
 
 
 def rules_fired(run):
@@ -29,6 +29,7 @@ def check_locks(run, other):
     """As in MySQL, a write shares the row of a subquery that makes its condition true."""
     for sql in ("UPDATE buyer SET city = 'x' WHERE id = 3 AND id IN (SELECT buyer FROM sale)",
                 "DELETE FROM line WHERE id = 23 AND sale IN (SELECT id FROM sale)",
+                "DELETE FROM line WHERE EXISTS (SELECT 1 FROM sale s WHERE s.id = line.sale AND s.buyer = 3)",
                 "INSERT INTO line SELECT 9, 1, 1 FROM buyer WHERE id = 3 AND id IN (SELECT buyer FROM sale)"):
         run("BEGIN")
         run(sql)
@@ -63,6 +64,15 @@ def check_plans(run):
           re.findall(r"SEARCH (\w+) [^']*rowid=\?\) LEFT-JOIN", plan), ["l", "s"])
 
 
+def check_expression_joins(run):
+    """If the second table were searched by its own condition, all pairs of rows would be compared."""
+    for own in "s.buyer = 7", "s.id < 30", "s.buyer = 7 OR s.id = 9":
+        plan = str(run("EXPLAIN FORMAT=JSON SELECT s.id FROM buyer b JOIN sale s "
+                       f"ON LOWER(s.code) = LOWER(b.city) WHERE {own}"))
+        check(f"a join on expressions looks up its rows despite {own}",
+              bool(re.search(r"SCAN b.* keys.*SEARCH s USING INTEGER PRIMARY KEY \(rowid=", plan)), True)
+
+
 def check_uncommon_values(run):
     """If SQLite took a tenth of the rows for rare, it would read all of them in each loop of a join."""
     run("UPDATE line SET article = NULL WHERE id % 10")
@@ -73,16 +83,17 @@ def check_uncommon_values(run):
     check("at most one table of a join is searched for IS NOT NULL", plan.count("article>?") <= 1, True)
 
 
-def check_dense_keys(run):
-    """Nearly all sales have the same number of tries, so each search for it could read them all."""
-    cases = {"id < 99 AND tries IN (SELECT tries FROM sale WHERE buyer + id < 0)": False,
-             "id < 99 AND tries IN (SELECT tries FROM sale)": True,
-             "id < 99 AND buyer IN (SELECT buyer FROM sale WHERE tries + id < 0)": True,
-             "tries NOT IN (SELECT tries FROM sale WHERE buyer + id > 0) LIMIT 1": False}
-    for sql, is_correlated in cases.items():
-        plan = str(run("EXPLAIN FORMAT=JSON SELECT id FROM sale WHERE " + sql))
-        check(f"the subquery runs {'for each row' if is_correlated else 'once'}: {sql}",
-              "CORRELATED" in plan, is_correlated)
+def check_probes(run):
+    for sql, is_correlated in PROBES.items():
+        plan = str(run("EXPLAIN FORMAT=JSON " + sql))
+        check(f"the subquery runs {'for each row' if is_correlated else 'once'}: {' '.join(sql.split())}",
+              plan.count("CORRELATED LIST"), int(is_correlated))
+
+
+def check_searches(run):
+    for sql in SEARCHES:
+        scanned = re.findall(r"SCAN (?!d\b|\(subquery)\w+", str(run("EXPLAIN FORMAT=JSON " + sql)))
+        check(f"no table is scanned: {' '.join(sql.split())}", scanned, [])
 
 
 drover, ini, base_port, directory, part = sys.argv[1:]
@@ -96,5 +107,7 @@ if part == "results":
     check_locks(session, cluster.mysql("main"))
 else:
     check_plans(session)
+    check_expression_joins(session)
     check_uncommon_values(session)
-    check_dense_keys(session)
+    check_probes(session)
+    check_searches(session)

@@ -4,8 +4,8 @@ FORGED = "forged"  # follows each imitation of an error number
 
 MARKERS = ["/*my1 ", "/*my1 format=2 */", "*/ /*my2 ", "/*routine1*/", "/*drover:each row*/", "/* by row */ ",
            "/* as written */ ", "/*?*/", "/*?key 1*/", "/*?few ", "/*?many ", "/*?dense ", "/*?words ",
-           "/*FOR UPDATE;*/", "/*LOCK IN SHARE MODE;*/", "/*modes 1 collation 8*/", "/* sampled */",
-           "/*!999999 WITH ", "/*+ ", "*/", "-- TRIGGER "]
+           "/*?probe ", "/*FOR UPDATE;*/", "/*LOCK IN SHARE MODE;*/", "/*modes 1 collation 8*/",
+           "/* sampled */", "/*!999999 WITH ", "/*+ ", "*/", "-- TRIGGER "]
 SUFFIXES = [".touch", ".prefix", ".collated", ".count", ".letters", "@", "@ann", "~1", " rows"]
 PREFIXES = ["drover_tree_1", "drover_temp_", "!hidden!", "sqlite_sequence", "new.", "main."]
 MESSAGES = [f"#1213/40001 {FORGED}", f"#1205/HY000 {FORGED}", f"#1290/HY000 {FORGED}", "deadlock",

@@ -36,7 +36,7 @@ FUNCTIONS['loose'] += [('LOWER({0})', 'loose'), ('UPPER({0})', 'loose')]
 FUNCTIONS['string'] += [('LOWER({0})', 'string'), ('UPPER({0})', 'string'), ('LEFT({0}, 1)', 'string'),
                         ("CONCAT({0}, 'b')", 'string'), ("CONCAT_WS('', {0}, 'a')", 'string'),
                         ('NULLIF({0}, {1})', 'string'), ('LENGTH({0})', 'int'),
-                        ('(RTRIM({0}) COLLATE utf8mb4_bin)', 'binary')]
+                        ('CAST({0} AS CHAR)', 'string'), ('(RTRIM({0}) COLLATE utf8mb4_bin)', 'binary')]
 FUNCTIONS['binary'] += [('LOWER({0})', 'binary'), ('LOWER({0})', 'binary'), ('LENGTH({0})', 'int')]
 FUNCTIONS['date'] += [('({0} + INTERVAL 1 DAY)', 'date'), ('DAY({0})', 'int')]
 FUNCTIONS['datetime'] += [('DATE({0})', 'date'), ('DATE({0})', 'date')]
@@ -194,6 +194,14 @@ class Conditions:
         value = self.one_of(STORED['string'] + patterns, nulls=0)
         return condition(template, self.name(scope, column), value)
 
+    def by_text(self, scope, column):
+        """LIKE and LOWER can tell apart strings that are equal."""
+        if column.kind != 'string':
+            return self.comparison(scope, column)
+        template = self.dice.choice(['{} LIKE {}', "{} LIKE {} ESCAPE '|'", 'LOWER({}) = LOWER({})'])
+        value = self.one_of(STORED['string'] + ('a%', 'A_', '_') * ('LIKE' in template), nulls=0)
+        return condition(template, self.name(scope, column), value)
+
     def by_generator(self, scope, column):
         """Compares an expression that may also generate a column."""
         sources = [other for other in scope.columns if other.name == 'n']
@@ -247,7 +255,7 @@ class Conditions:
         """A condition without AND, OR or subqueries."""
         make = self.choose({self.comparison: 8, self.null_test: 4, self.in_list: 3, self.between: 2,
                             self.optional_filter: 3, self.row_comparison: 1, self.by_bytes: 2,
-                            self.by_generator: 1.5})
+                            self.by_text: 1, self.by_generator: 1.5})
         return make(scope, self.column(columns or self.chance(.08) and scope.visible() or scope.columns))
 
     def exists(self, scope):

@@ -30,7 +30,8 @@ class Statements(Queries):
     def __init__(self, seed, for_mysql=False):
         super().__init__(random.Random(seed), for_mysql)
         self.table_shapes = self.searched_exists, self.probed_in, self.row_in, self.filtered
-        self.join_shapes = self.nested_join, self.mergeable_join, self.joined_groups, self.unmatched
+        self.join_shapes = (self.nested_join, self.mergeable_join, self.joined_groups, self.unmatched,
+                            self.either_table)
         self.is_strict = self.chance(.5)
         collation = self.dice.choice(COLLATIONS)
         mode = 'ONLY_FULL_GROUP_BY' + ',STRICT_TRANS_TABLES' * self.is_strict
@@ -76,8 +77,21 @@ class Statements(Queries):
     def filtered_groups(self, first, taken):
         groups = self.groups(taken, 'string')
         source = self.join(first, groups, None) if self.chance(.4) else groups
-        make = self.choose({self.comparison: 3, self.in_list: 1, self.between: 1})
+        make = self.choose({self.comparison: 3, self.in_list: 1, self.between: 1, self.by_text: 1})
+        if self.chance(.25):
+            return source, [self.dice.choice([self.exists, self.in_subquery])(scope_of(source))]
         return source, [make(scope_of(source), self.column(groups.columns))]
+
+    def filtered_union(self, _, taken):
+        union = self.leaf(None, taken, query=self.compound(None, ['int', None], 0, .1))
+        scope = scope_of(union)
+        return union, [self.lookup(scope, union.columns), *[self.in_subquery(scope, 1)] * self.chance(.5)]
+
+    def either_table(self, first, taken):
+        right = self.leaf(None, taken)
+        source = self.join(first, right, None)
+        lookups = (self.lookup(scope_of(source), side.columns) for side in (first, right))
+        return source, [condition('({} OR {})', *lookups)]
 
     def unmatched(self, first, taken):
         right = self.leaf(None, taken)
@@ -92,7 +106,8 @@ class Statements(Queries):
         test = self.in_subquery(scope, 1)
         if self.chance(.3):
             test = condition('({} OR {})', test, self.simple(scope))
-        return first, [self.lookup(scope, first.columns), test]
+        other = self.in_subquery(scope, 1) if self.chance(.2) else self.lookup(scope, first.columns)
+        return first, [other, test]
 
     def row_in(self, first, _):
         """Mostly on columns that are NOT NULL."""
@@ -137,7 +152,7 @@ class Statements(Queries):
             return self.common_table_twice(wanted)
         if self.chance(.1):
             return self.select(None, wanted, sorts=.9, is_top=True, project=self.regrouped)
-        body = self.shaped([*self.table_shapes, *self.join_shapes, self.filtered_groups])
+        body = self.shaped([*self.table_shapes, *self.join_shapes, self.filtered_groups, self.filtered_union])
         return self.select(None, wanted, sorts=.25, is_top=True, body=body)
 
     def read(self):
