@@ -29,12 +29,58 @@ static const struct term *own_conditions(struct emit *m, const struct conjuncts 
 	return tests;
 }
 
-/* A table ` keys`(r,k) with the rowids of another and its values of an expression. */
+/* Does it equate integer columns of `t` and a known table, neither of which has an index? Like the
+ * number of a tenant, they may have few values, so they become a part of the keys. */
+static bool is_further_key(struct emit *m, const struct conjunct *c, const struct scope_table *t,
+			   uint64_t known)
+{
+	const struct base *link = c->link;
+
+	return link[0].column && (link[0].table == t) != (link[1].table == t) &&
+	       my_type_whole(link[0].column->type) && !block_is_indexed(link[0]) &&
+	       !block_is_indexed(link[1]) && !(term_tables(m, c->term) & ~(known | t->bit));
+}
+
+/* A table ` keys` with the rowids of another in r, and its values of an expression in k. */
 struct expression_keys {
 	const struct term *with;  /* the clause that defines it; NULL: there is none */
 	const struct term *alias; /* under which it must be read */
-	const struct term *match; /* the join's condition, for k */
+	struct term *items;	  /* of its query */
+	struct term *match;	  /* the join's conditions, for its columns */
 };
+
+static void add_further_key(struct emit *m, struct expression_keys *keys, const struct conjunct *c,
+			    const struct scope_table *t)
+{
+	const struct scope *scope = m->scope;
+	bool is_second = c->link[1].table == t;
+	unsigned name = m->names++;
+
+	m->scope = c->scope;
+	term_add(m, keys->items, TERM(m, "% AS k%", block_key(m, c->link[is_second]), name));
+	term_add(m, keys->match,
+		 TERM(m, "%.k%=%", keys->alias, name,
+		      resolve_raw(m, is_second ? c->x->first : c->x->first->next)));
+	m->scope = scope;
+}
+
+/* Makes `own` the column k, which must equal `other`. */
+static void add_key(struct emit *m, struct expression_keys *keys, struct typed own,
+		    struct typed other)
+{
+	const struct term *k = TERM(m, "%.k", keys->alias);
+	/* Dates are converted for a comparison, and an index needs the bare column. */
+	bool converts = own.type.base == MY_DATE;
+
+	term_add(m, keys->items,
+		 TERM(m, "% AS k", converts ? compare_convert(m, own, other) : own));
+	if (converts) {
+		term_add(m, keys->match, TERM(m, "%=%", k, compare_convert(m, other, own)));
+		return;
+	}
+	own.term = k;
+	term_add(m, keys->match, compare_pair(m, S_EQ, own, other).term);
+}
 
 static struct expression_keys keys_for(struct emit *m, const struct join_tree *s,
 				       const struct conjuncts *all, const struct conjunct *c,
@@ -57,12 +103,13 @@ static struct expression_keys keys_for(struct emit *m, const struct join_tree *s
 		if (own.column || term_tables(m, own.term) != s->table->bit ||
 		    term_tables(m, other.term) & s->table->bit || !are_hashable(m, own, other))
 			continue;
-		keys.with = TERM(m, "WITH ` keys`(r,k) AS MATERIALIZED (SELECT %,% FROM % WHERE %)",
-				 block_rowid(m, s->table), own, block_print(m, s),
-				 own_conditions(m, all, s->table));
 		keys.alias = term_slot(m, TERM(m, "` keys%`", m->names++), s->table->bit);
-		own.term = TERM(m, "%.k", keys.alias);
-		keys.match = compare_pair(m, S_EQ, own, other).term;
+		keys.items = term_list(m, ",");
+		keys.match = term_list(m, " AND ");
+		keys.with = TERM(m, "WITH ` keys` AS MATERIALIZED (SELECT % AS r,% FROM % WHERE %)",
+				 block_rowid(m, s->table), keys.items, block_print(m, s),
+				 own_conditions(m, all, s->table));
+		add_key(m, &keys, own, other);
 	}
 	m->scope = scope;
 	return keys;
@@ -95,7 +142,7 @@ static unsigned range_ends(struct emit *m, const struct scope *scope, const stru
  * own? Only the table's own column does if it must come last. A range between two values of other
  * tables counts too, since the expression may be far less selective. */
 static bool is_searched(struct emit *m, const struct conjuncts *all, const struct scope_table *t,
-			bool comes_last)
+			uint64_t known, bool comes_last)
 {
 	unsigned ends = 0;
 
@@ -103,7 +150,7 @@ static bool is_searched(struct emit *m, const struct conjuncts *all, const struc
 		const struct conjunct *c = all->of[i];
 		const struct scope_table *of;
 		uint64_t tables = c->x ? term_tables(m, c->term) : 0;
-		if (!(tables & t->bit) || tables == t->bit)
+		if (!(tables & t->bit) || tables == t->bit || is_further_key(m, c, t, known))
 			continue;
 		if ((ends += range_ends(m, c->scope, c->x, t)) >= 2)
 			return true;
@@ -153,10 +200,13 @@ static void index_expression(struct block *b, struct join_tree *join)
 		block_collect(join->on, &all);
 	else
 		block_filters(b, &all);
-	for (uint32_t i = 0; i < all.n && !is_searched(m, &all, s->table, outer); i++) {
+	for (uint32_t i = 0; i < all.n && !is_searched(m, &all, s->table, known, outer); i++) {
 		struct expression_keys keys = keys_for(m, s, &all, all.of[i], known);
 		if (!keys.with)
 			continue;
+		for (uint32_t k = 0; k < all.n; k++)
+			if (is_further_key(m, all.of[k], s->table, known))
+				add_further_key(m, &keys, all.of[k], s->table);
 		join_by_keys(m, join, keys);
 		block_print_from(b);
 		m->undescribed = true;

@@ -297,9 +297,9 @@ static bool has_few_rows(struct block *b, struct block *sub, bool negated,
 		(searches_enter_own(b) | b->race.leading_keys) & ~sub->keys_in_outer_race;
 	if (!ret_contest->keys && !ret_contest->by_limit)
 		return false;
+	/* Searches that cannot take part in the race may still be better. */
 	if (!inner->unique && enter_subquery(b, sub) == 0 && inner->n)
-		ret_contest->by_limit =
-			false; /* its searches are not in the race, and may be better */
+		ret_contest->by_limit = false;
 	return ret_contest->keys || ret_contest->by_limit;
 }
 

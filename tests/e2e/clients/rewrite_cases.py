@@ -309,6 +309,10 @@ CASES = {
                    (SELECT s.id, l.id FROM line l RIGHT JOIN sale s ON l.sale = s.id)""", "10 11 13 14"),
     ],
     "expression_join": [
+        (FIRES, """SELECT x.id, y.id FROM article x LEFT JOIN article y
+                ON y.id % 2 = x.id % 2 AND y.grams = x.grams""", "1,1 2,NULL 3,3"),
+        (FIRES, "SELECT x.id, y.id FROM visit x JOIN visit y ON DATE(y.added) = DATE(x.added) WHERE x.id < 3",
+         "1,1 2,2 2,3"),
         (FIRES, """SELECT b.id, s.id FROM buyer b JOIN sale s ON CAST(s.code AS CHAR) = CAST(b.city AS CHAR)
                 WHERE s.tries = 2""", "3,13"),
         (FIRES, "SELECT b.id, s.id FROM buyer b JOIN sale s ON LOWER(s.code) = LOWER(b.city)", "3,13"),

@@ -73,6 +73,13 @@ def check_expression_joins(run):
               bool(re.search(r"SCAN b.* keys.*SEARCH s USING INTEGER PRIMARY KEY \(rowid=", plan)), True)
 
 
+def check_expression_keys(run):
+    joins = {"DATE(x.added) = DATE(y.added)": "k=?", "x.id + 1 = y.id + 2 AND x.grams = y.grams": "=? AND k"}
+    for condition, index in joins.items():
+        plan = str(run("EXPLAIN FORMAT=JSON SELECT x.id FROM article x JOIN article y ON " + condition))
+        check(f"the temporary index serves {condition}", index in plan, True)
+
+
 def check_uncommon_values(run):
     """If SQLite took a tenth of the rows for rare, it would read all of them in each loop of a join."""
     run("UPDATE line SET article = NULL WHERE id % 10")
@@ -108,6 +115,7 @@ if part == "results":
 else:
     check_plans(session)
     check_expression_joins(session)
+    check_expression_keys(session)
     check_uncommon_values(session)
     check_probes(session)
     check_searches(session)
