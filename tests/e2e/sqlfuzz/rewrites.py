@@ -31,6 +31,8 @@ REJECTED_MAX = .05  # the share of statements that may fail, since they compare 
 MYSQL_UNOPTIMIZED = "SET optimizer_switch = '{}'".format(','.join(f'{flag}=off' for flag in (
     'semijoin', 'materialization', 'derived_merge', 'derived_condition_pushdown', 'block_nested_loop')))
 MYSQL_REFUSALS = 1030, 1093, 1235  # an internal error, a write that reads its table, an unsupported feature
+TIMED_OUT = 3024
+TIME_LIMIT = 'SET max_execution_time = 2000'  # a rare join of joins has more rows than fit into memory
 TOO_COMPLEX = 1104  # for SQLite; a rewrite may cure this error, but not cause it
 
 # The `rows` of a write are its counts, and then the tables that it may have changed.
@@ -117,7 +119,7 @@ def difference(got, expected):
 class Comparison:
     def __init__(self, o):
         reports_rules = o.switch == SWITCH
-        self.on, self.off = (Session(o.drover, o.database, f'SET {o.switch} = {state}',
+        self.on, self.off = (Session(o.drover, o.database, f'SET {o.switch} = {state}', TIME_LIMIT,
                                      reports_rules=reports_rules) for state in ('ON', 'OFF'))
         self.mysql = [Session(o.mysql, o.database, *settings)
                       for settings in ([MYSQL_UNOPTIMIZED], [])] if o.mysql else []
@@ -136,6 +138,9 @@ class Comparison:
         self.outcomes = self.on.run(statement, sql, rounds)
         self.off.reports_rules = bool(self.on.fired)
         for number, (on, off) in enumerate(zip(self.outcomes, self.off.run(statement, sql, rounds)), 1):
+            if TIMED_OUT in (on.error, off.error):
+                self.outcomes = [on if on.error == TIMED_OUT else off]  # it counts as rejected
+                return None
             if off.error == TOO_COMPLEX:
                 continue
             if found := difference(on, off):
