@@ -102,6 +102,7 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 	nb->stops = count_problems(problems, PROBLEM_STOPS);
 	nb->warns = count_problems(problems, PROBLEM_WARNS);
 	nb->disk_tight = has_problem(problems, PROBLEM_DISK_TIGHT);
+	nb->disk_full = has_problem(problems, PROBLEM_DISK_FULL);
 	nb->disk_free_bytes = (uint64_t)json_integer_value(
 		json_object_get(json_object_get(status, "disk"), "free_bytes"));
 	nb->writes_per_s = json_number_value(json_object_get(status, "writes_per_s"));

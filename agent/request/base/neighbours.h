@@ -42,7 +42,7 @@ struct neighbour {
 	uint64_t unsure_us;
 	/* Number of problems that stop the node, and of problems that degrade the cluster. */
 	unsigned stops, warns;
-	bool disk_tight; /* agent/node/disk_watch.h */
+	bool disk_tight, disk_full; /* agent/node/disk_watch.h */
 	uint64_t disk_free_bytes;
 	uint64_t synced[WAL_GROUPS_MAX]; /* the end of each group's log */
 	/* The node's incarnation id if it belongs to another cluster. Only `id` and this field are

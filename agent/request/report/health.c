@@ -19,8 +19,18 @@ static enum problem_grade worst_of(struct service *svc)
 	return worst;
 }
 
+static bool is_known_full(const struct neighbour *others, size_t others_n, uint32_t id)
+{
+	for (size_t i = 0; i < others_n; i++) {
+		if (others[i].id == id)
+			return others[i].disk_full;
+	}
+	return false;
+}
+
 /* This node is stopped only by a full disk, and all others are stopped too: no node accepts writes,
- * and there is no better node for reads. */
+ * and there is no better node for reads. What is known of the others can be missing or a few
+ * seconds old, as after a partition, so the leaders must have reported full disks themselves. */
 static bool is_read_only(struct service *svc, const struct neighbour *others, size_t others_n)
 {
 	struct problem *list = calloc(PROBLEMS_MAX, sizeof *list);
@@ -31,6 +41,11 @@ static bool is_read_only(struct service *svc, const struct neighbour *others, si
 		full &= list[i].kind == PROBLEM_DISK_FULL;
 	for (size_t i = 0; i < others_n; i++)
 		full &= others[i].stops > 0;
+	for (uint32_t g = 0; g < svc->groups_n; g++) {
+		struct core_view v;
+		service_view(svc, g, &v);
+		full &= v.role == RAFT_LEADER || is_known_full(others, others_n, v.leader);
+	}
 	free(list);
 	return full;
 }

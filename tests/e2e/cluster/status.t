@@ -12,6 +12,7 @@ url() { # NODE
 http() { # NODE PATH: its status into $http, what it says into $out
 	http=$(curl -s -m 20 -o "$WORK/answer" -w '%{http_code}' "$(url "$1")$2")
 	out=$(cat "$WORK/answer")
+	said="n$1 responds to $2 with $http: $out"
 }
 answers() { # NODE PATH STATUS [REGEX]
 	http "$1" "$2"
@@ -67,14 +68,16 @@ background bash -c "while :; do '$DROVER' -c '$C/cluster.ini' sql -e \"INSERT IN
 	>/dev/null 2>&1
 writer=$!
 holds 'a full disk is told' until_true 60 has_problem "$one" disk_full
+holds 'the node is not ready, since the others have room' answers "$one" /health 503
 holds 'a slow one' until_true 60 has_problem "$other" disk_slow
 holds 'a wrong clock' until_true 60 has_problem "$lead" clock
 kill "$writer"
 run_is 3 'each has its remedy' d status
 like "$out" "^n$one: the disk of .*node$one/data is full" 'the cause is named'
 like "$out" "^    .*drover fault clear" 'and what to do'
-holds '/health says so' answers "$one" /health 503 '"status":"failing".*"disk_full".*"remedy"'
-holds 'a node that can work stays in use' answers "$lead" /health 200 '"kind":"clock"'
+# The slow node may be handing over a group just now, and meanwhile all nodes are "waiting".
+holds '/health says so' until_true 60 answers "$one" /health 503 '"status":"failing".*"disk_full".*"remedy"'
+holds 'a node that can work stays in use' until_true 60 answers "$lead" /health 200 '"kind":"clock"'
 holds 'others know of it' until_true 60 \
 	answers "$lead" /v1/api/cluster/health 200 "\"degraded\".*\"id\":$one,[^}]*\"well\":false"
 holds 'an alert can go by the metrics' \
