@@ -33,6 +33,7 @@ MYSQL_UNOPTIMIZED = "SET optimizer_switch = '{}'".format(','.join(f'{flag}=off' 
 MYSQL_REFUSALS = 1030, 1093, 1235  # an internal error, a write that reads its table, an unsupported feature
 TIMED_OUT = 3024
 TIME_LIMIT = 'SET max_execution_time = 2000'  # a rare join of joins has more rows than fit into memory
+LONGER_LIMIT = 'SET max_execution_time = 8000'
 TOO_COMPLEX = 1104  # for SQLite; a rewrite may cure this error, but not cause it
 
 # The `rows` of a write are its counts, and then the tables that it may have changed.
@@ -132,15 +133,24 @@ class Comparison:
     def create(self, setup):
         return all([session.create(setup) for session in (self.on, *self.mysql[:1])])
 
+    def run_patiently(self, statement, sql, values):
+        """A result that just fits the time limit without the rewrites may just miss it with them."""
+        self.on.require(LONGER_LIMIT)
+        outcome, = self.on.run(statement, sql, [values])
+        self.on.require(TIME_LIMIT)
+        return outcome
+
     def judge(self, statement):
         """Returns a Finding or None."""
         sql, rounds = executions(statement)
         self.outcomes = self.on.run(statement, sql, rounds)
         self.off.reports_rules = bool(self.on.fired)
         for number, (on, off) in enumerate(zip(self.outcomes, self.off.run(statement, sql, rounds)), 1):
-            if TIMED_OUT in (on.error, off.error):
-                self.outcomes = [on if on.error == TIMED_OUT else off]  # it counts as rejected
+            if off.error == TIMED_OUT:
+                self.outcomes = [off]  # it counts as rejected
                 return None
+            if on.error == TIMED_OUT:
+                on = self.run_patiently(statement, sql, rounds[number - 1])
             if off.error == TOO_COMPLEX:
                 continue
             if found := difference(on, off):
