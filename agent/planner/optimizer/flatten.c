@@ -135,7 +135,7 @@ static void rename_all(struct emit *m, const struct join_tree *s)
 
 static bool gather(struct nullable_side *f, struct join_tree *s)
 {
-	if (s->between)
+	if (s->between) /* the chain would lose these tables, to which ON refers */
 		return false;
 	if (block_is_base(s->table) && f->required_n < PARTS_MAX) {
 		f->required[f->required_n++] = s;
