@@ -58,11 +58,14 @@ static bool is_exclusive(const struct claim *k, enum finder_role role)
 	return role == FINDER_TARGET || (is_asked(k, role) && !(k->run->r->sql->flags & SQL_SHARE));
 }
 
+static bool protects_own_tables(const struct claim *k, const struct finder *f)
+{
+	return f->role == FINDER_TARGET ? k->level == ISOLATION_SERIALIZABLE : k->protects;
+}
+
 static bool protects(const struct claim *k, const struct finder *f)
 {
-	return f->role == FINDER_TARGET && !f->has_unlocked_subquery
-		       ? k->level == ISOLATION_SERIALIZABLE
-		       : k->protects;
+	return protects_own_tables(k, f) || (f->has_unlocked_subquery && k->protects);
 }
 
 struct children {
@@ -382,7 +385,7 @@ static void claim_offload(struct claim *k)
 	if (k->run->step && k->protects && k->footprint->opaque)
 		add_all_tables(k, WRITE_SET_SHARES_TABLE);
 	for (uint32_t i = 0; i < k->footprint->finders_n && k->run->step; i++)
-		if (protects(k, &k->footprint->finders[i]))
+		if (protects_own_tables(k, &k->footprint->finders[i]))
 			escalate(k, &k->footprint->finders[i]);
 }
 

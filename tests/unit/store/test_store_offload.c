@@ -531,6 +531,34 @@ static void a_step_locks_its_duplicate(void **state)
 	rig_close(&g);
 }
 
+/* No finder locks the rows of a correlated subquery beside a LIMIT, so its table is locked. The
+ * table that is written is not. */
+static void a_step_protects_what_its_subquery_has_read(void **state)
+{
+	static struct rig g;
+	struct sql_request head = {.client = 1,
+				   .transaction = 1,
+				   .step = SQL_STEP_FIRST,
+				   .flags = ISOLATION_REPEATABLE_READ << SQL_ISOLATION_SHIFT};
+	struct write w;
+
+	(void)state;
+	open_rig(&g);
+	rig_must(&g, "INSERT INTO other VALUES(1, 1)");
+	init(&w, &g, head,
+	     "UPDATE t SET v = " LONG
+	     " WHERE EXISTS (SELECT 1 FROM other WHERE other.id = t.id) LIMIT 1");
+	assert_int_equal(finish(&w), 0);
+	assert_int_equal(w.runs, 1);
+	write_done(&w);
+	rig_refused(&g, "DELETE FROM other", ERR_LOCKED, "open transaction");
+	rig_must(&g, "UPDATE t SET v = 0 WHERE id = 3");
+	step(&g, SQL_STEP_COMMIT, "", 0);
+	rig_must(&g, "DELETE FROM other");
+	rig_same(&g);
+	rig_close(&g);
+}
+
 static void a_step_meets_others(void **state)
 {
 	static struct rig g;
@@ -706,6 +734,7 @@ int main(void)
 		cmocka_unit_test(a_step_is_offloaded_with_what_was_written_before),
 		cmocka_unit_test(rows_keep_their_table_after_a_long_step_in_another),
 		cmocka_unit_test(a_step_locks_its_duplicate),
+		cmocka_unit_test(a_step_protects_what_its_subquery_has_read),
 		cmocka_unit_test(a_step_meets_others),
 		cmocka_unit_test(a_row_changed_since_the_snapshot_ends_the_transaction),
 		cmocka_unit_test(so_does_one_that_somebody_has_given_the_same_value),
