@@ -38,6 +38,33 @@ def check_locks(run, other):
         run("ROLLBACK")
 
 
+def check_schema_changes(run, other):
+    """A cached plan or a prepared statement must not rely on a constraint that has been dropped."""
+    queries = {  # the rule, and the values before and after the change
+        "SELECT code FROM tag GROUP BY code ORDER BY code DESC LIMIT 5": ("drop_grouping", [1], [1]),
+        "SELECT id FROM tag WHERE (id, owner) NOT IN (SELECT next, code FROM tag)":
+            ("row_not_in", [1], [1]),
+        "SELECT a.id FROM tag a LEFT JOIN tag b ON b.next = a.next WHERE b.owner IS NULL":
+            ("anti_join", [], [1, 2]),
+    }
+
+    def values(sql):
+        return sorted(int(value) for value, in run(sql))
+
+    run("SET drover_rewrites = ON")
+    run("""CREATE TABLE tag(id INT PRIMARY KEY, code INT NOT NULL, owner INT NOT NULL,
+        next INT NOT NULL DEFAULT 2, UNIQUE KEY one(code), KEY (next))""")
+    run("INSERT INTO tag (id, code, owner) VALUES (1, 1, 1)")
+    for sql, (rule, before, _) in queries.items():
+        run(f"PREPARE {rule} FROM '{sql}'")
+        check(f"{rule} relies on a constraint",
+              (values(f"EXECUTE {rule}"), values(sql), rule in rules_fired(run)), (before, before, True))
+    other("ALTER TABLE tag DROP KEY one, MODIFY owner INT")
+    other("INSERT INTO tag (id, code, owner) VALUES (2, 1, NULL)")
+    for sql, (rule, _, after) in queries.items():
+        check(f"{rule} notices that it is gone", (values(f"EXECUTE {rule}"), values(sql)), (after, after))
+
+
 def check_row_not_in(run):
     """The rule leaves the steps of the plan as they are. Both tables have five rows."""
     sql = "EXPLAIN ANALYZE SELECT id FROM sale WHERE (id, tries) NOT IN (SELECT sale, id FROM line)"
@@ -112,6 +139,7 @@ if part == "results":
     check_results(session)
     check_row_not_in(session)
     check_locks(session, cluster.mysql("main"))
+    check_schema_changes(session, cluster.mysql("main"))
 else:
     check_plans(session)
     check_expression_joins(session)
