@@ -82,7 +82,7 @@ LISTED = {
     'IF, CASE: JSON among numbers is a string in a derived table': (r'j -> \S+, 0\)', ' AS x '),
     'CONVERT or JSON beside a column can take another collation':
         (r"CONVERT\(\w+ USING|LCASE|j -> \S+, 0\)|, '\[\]'\)", r'COALESCE|NULLIF|[<=>] [(A-Za-z]'),
-    'MIN and MAX can pick another of equal strings': (r'^s:.*(MIN|MAX)\((x|UPPER\(s\))', r'\(s\b'),
+    'MIN and MAX can pick another of equal strings': (r'^s:.*(MIN|MAX)\(x', r'\(s\b'),
     'NULLIF of dates is a date': ('^[wt]:', 'NULLIF'),
     'negative zero is shown as 0': ('^f:', 'TRUNCATE|ROUND|CEIL|MOD', AS_TEXT),
     'the last digits of a quotient can differ': (r'^[wt]:.*( / |AVG)|AVG\(DISTINCT.*e0|e0.*AVG\(DISTINCT',),
@@ -102,8 +102,7 @@ LISTED = {
     'MySQL lets INET6_NTOA overwrite the next argument': (r'COALESCE\(INET6_NTOA',),
     'MySQL garbles the extremes of a part of a date or time': (r'(MIN|MAX)\(', r'SUBSTRING\((DATE|TIME)'),
     'MySQL converts a constant to the type of a column': (r'^j:.*\bu\b|^[wt]:.*WHERE x \S+ -?\d+\.',),
-    'MySQL counts a NULL quotient by BENCHMARK, and has negative zero':
-        ('BENCHMARK', ' [*/] ', AS_KEY + r'|GROUP BY \(f\b'),
+    'MySQL counts a NULL quotient by BENCHMARK, and has negative zero': ('BENCHMARK', ' [*/] ', AS_KEY),
     'MySQL cuts the sort key of REPLACE': (r'\bREPLACE\([^)]*\be\b', 'BY|DISTINCT| x '),
     'MySQL wraps the hours of a TIME in JSON, and takes STRCMP for a boolean': ('^t:|STRCMP', IN_JSON),
     'MySQL takes the text of a double for bytes in JSON': (r'(CASE|UPPER|LOWER)\(\S+e0\)', IN_JSON),
